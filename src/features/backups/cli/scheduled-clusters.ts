@@ -8,6 +8,7 @@ import { fullName } from "../../../cli/project/downstream-names.ts";
 import { projectFolder } from "../../../cli/project/folders.ts";
 import { clusterStacksIn } from "../../../config/load.ts";
 import { ConfigError } from "../../../config/problems.ts";
+import { observe } from "../../../model/observation.ts";
 
 /**
  * Returns the clusters whose stack file enables scheduled snapshots, including downstream clusters. States decide for
@@ -30,9 +31,11 @@ export async function clustersWithStore(request: ProjectRequest, { options }: Te
     if (!(error instanceof ConfigError)) throw error;
   }
   for (const name of undecided) {
-    const hasJob = withStoredCluster(name, request, { options, log() {} }, async ({ hasJob }) => hasJob);
+    const hasJob = await observe(() =>
+      withStoredCluster(name, request, { options, log() {} }, async ({ hasJob }) => hasJob),
+    );
     // The caller reports a stack that cannot be read.
-    if (await hasJob.catch(() => true)) found.push(name);
+    if (!hasJob.isKnown || hasJob.value) found.push(name);
   }
   return found;
 }

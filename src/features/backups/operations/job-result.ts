@@ -1,4 +1,5 @@
 import { redacted } from "../../../config/secret-text.ts";
+import { optionalDetail } from "../../../model/observation.ts";
 import { type Kubectl, listObjects, readObject } from "../../../operations/clients/kubectl.ts";
 import type { JobObject, ObjectCondition, PodObject } from "../../../operations/clients/objects.ts";
 import { tryUntil } from "../../../util/wait.ts";
@@ -21,7 +22,7 @@ export async function jobFailure(
     return end ? [] : [name];
   }, timeoutSeconds);
   if (end?.type === "Complete") return;
-  const found = await podProblem(name, namespace, kubectl).catch(() => undefined);
+  const found = await optionalDetail(podProblem(name, namespace, kubectl));
   const reason = found?.message ?? end?.message;
   const result = end ? "has failed" : `has not finished after ${timeoutSeconds} seconds`;
   return {

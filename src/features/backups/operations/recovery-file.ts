@@ -8,6 +8,7 @@ import { commandName } from "../../../config/command-name.ts";
 import type { StackFiles } from "../../../config/load.ts";
 import { enforceFindings, refusals } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { hookLog, whenSettled } from "../../../operations/hooks/hooks.ts";
 import { aroundDeletions } from "../../../operations/sdk-patches/end-of-plan.ts";
 import { commandRun } from "../../../program/command-run.ts";
@@ -87,10 +88,8 @@ export class RecoveryFileSaver {
 
   /** Also saves the file as soon as a new cluster has its keys, because a run that fails has no last step. */
   saveWith(keys: pulumi.Output<string>): void {
-    whenSettled(keys).then(
-      async () => this.report(await this.save()),
-      () => {},
-    );
+    // The engine reports why the keys were not created.
+    void observe(() => whenSettled(keys)).then(async ({ isKnown }) => isKnown && this.report(await this.save()));
   }
 
   private async save(): Promise<SaveResult> {

@@ -1,6 +1,7 @@
 /** Takes a snapshot of etcd, with or without a quorum. */
 import { appendFileSync, chmodSync, mkdtempSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { observe } from "../../../model/observation.ts";
 import type { Tools } from "../../../operations/clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../../../operations/clients/talosctl.ts";
 import { hashOf } from "../../../operations/snapshots/snapshot-file.ts";
@@ -11,9 +12,13 @@ export const transferSeconds = 1800;
 /** Returns the control planes whose etcd has a leader. A member with an alarm is not healthy, and still lists members. */
 export async function withQuorum(controlPlanes: NodeAddress[], talosctl: Talosctl): Promise<NodeAddress[]> {
   const hasLeader = async (node: NodeAddress) => {
-    if ((await talosctl.etcdService(node).catch(() => "")) === "Preparing") return false;
-    if (await talosctl.etcdHealthy(node).catch(() => false)) return true;
-    return (await talosctl.etcdMembers(node).catch(() => [])).length > 0;
+    const service = await observe(() => talosctl.etcdService(node));
+    if (service.isKnown && service.value === "Preparing") return false;
+    const isHealthy = await observe(() => talosctl.etcdHealthy(node));
+    if (isHealthy.isKnown && isHealthy.value) return true;
+    // Without a leader, etcd fails this request too, so a restore separately requires that every node answers.
+    const members = await observe(() => talosctl.etcdMembers(node));
+    return members.isKnown && members.value.length > 0;
   };
   const answers = await Promise.all(controlPlanes.map(hasLeader));
   return controlPlanes.filter((_, index) => answers[index]);

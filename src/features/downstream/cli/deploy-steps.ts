@@ -6,6 +6,7 @@ import type { DeploySteps, PlannedObjects } from "../../../cli/run/deploy-steps.
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { deployedOf } from "../../../cli/state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../../../cli/state/format.ts";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { revealed } from "../../../model/secret-marks.ts";
 import { describeWait } from "../operations/control-plane-waits.ts";
@@ -50,8 +51,8 @@ async function waitingChanges(
     ? textOf(clusterFiles(folders, name).kubeconfig)
     : (await stack.outputs()).kubeconfig;
   if (typeof kubeconfig !== "string") return undefined;
-  const waits = await waitsIn(kubeconfig, Object.keys(downstream.clusters)).catch(() => undefined);
-  return waits?.map((wait) => describeWait(name, wait));
+  const waits = await observe(() => waitsIn(kubeconfig, Object.keys(downstream.clusters)));
+  return waits.isKnown ? waits.value.map((wait) => describeWait(name, wait)) : undefined;
 }
 
 function textOf(file: string): string {

@@ -10,7 +10,7 @@
 import { describeSetting } from "../../../model/answers.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
-import { observe } from "../../../model/observation.ts";
+import { bestEffort, observe } from "../../../model/observation.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
@@ -86,7 +86,8 @@ export async function rollControlPlanes(
   try {
     await rollout.run();
   } catch (error) {
-    await release(kubectl, cluster).catch(() => false);
+    // The next `up` ends a pause that remains.
+    await bestEffort(release(kubectl, cluster));
     throw new Error(
       `control plane nodes of the cluster ${cluster}: ${messageOf(error)}; fix the cause or revert the change, then run \`up\` again`,
     );

@@ -1,5 +1,6 @@
 /** The steps of a rollout inside a downstream cluster, with the operations of all other clusters. */
 
+import { observe } from "../../../model/observation.ts";
 import { type GateNode, queryControlPlanes } from "../../../operations/clients/cluster-nodes.ts";
 import {
   ClusterTools,
@@ -53,8 +54,8 @@ export class ControlPlaneSteps {
   /** Returns whether this computer reaches the Talos API of any of the machines. */
   reaches(machines: readonly Machine[]): Promise<boolean> {
     return this.use(machines, async ({ talosctl }) => {
-      const answers = await Promise.allSettled(nodesOf(machines).map((node) => talosctl.machineStatus(node)));
-      return answers.some(({ status }) => status === "fulfilled");
+      const answers = await Promise.all(nodesOf(machines).map((node) => observe(() => talosctl.machineStatus(node))));
+      return answers.some(({ isKnown }) => isKnown);
     });
   }
 

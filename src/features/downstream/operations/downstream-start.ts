@@ -1,5 +1,6 @@
 /** Starts the downstream machines of a management cluster, and waits until their clusters are healthy. */
 
+import { bestEffort } from "../../../model/observation.ts";
 import { withKubectl } from "../../../operations/clients/kubectl.ts";
 import { KubernetesNodes } from "../../../operations/clients/kubernetes-nodes.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
@@ -34,10 +35,12 @@ export class DownstreamStart {
     if (!this.hosted.management) return;
     // If only their endpoint is down, the management cluster waits no longer than for a machine.
     const { vms, healthTimeoutSeconds } = this.hosted;
-    const machines = await requireWithin(healthTimeoutSeconds, async () => void (await vms.inventory()))
-      .then(() => this.find(Math.min(headStartSeconds, healthTimeoutSeconds)))
-      .catch(() => []);
-    await Promise.allSettled(machines.map((machine) => this.startOnce(machine, headStartSeconds)));
+    const startAll = async () => {
+      await requireWithin(healthTimeoutSeconds, async () => void (await vms.inventory()));
+      const machines = await this.find(Math.min(headStartSeconds, healthTimeoutSeconds));
+      await Promise.all(machines.map((machine) => bestEffort(this.startOnce(machine, headStartSeconds))));
+    };
+    await bestEffort(startAll());
   }
 
   /** Needs the management cluster, which has the credentials. */

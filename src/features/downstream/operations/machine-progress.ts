@@ -2,6 +2,7 @@
 
 import { setTimeout } from "node:timers/promises";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { encodeDone } from "../../../model/reports.ts";
 import { withKubectl } from "../../../operations/clients/kubectl.ts";
 import { summarize } from "../../../operations/clients/progress.ts";
@@ -46,13 +47,18 @@ export async function reportMachines(
   };
   let isReady = false;
   const poll = withCauses(diagnose, async () => {
-    const machines = await withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)).catch(() => []);
+    // After a failed request, nothing is reported or released until the next poll.
+    const seen = await observe(() => withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)));
+    const machines = seen.isKnown ? seen.value : [];
     isReady = machines.length > 0 && machines.every(({ ready }) => ready);
     if (machines.some(({ deleting }) => deleting)) {
-      const refusals = await withKubectl(kubeconfig, cluster, (kubectl) =>
-        advanceDeletions(kubectl, machines, drains && { ...drains, log: warn }),
-      ).catch(() => []);
-      for (const text of refusals.filter((each) => !sightings.has(each) && !signal.aborted)) {
+      const refusals = await observe(() =>
+        withKubectl(kubeconfig, cluster, (kubectl) =>
+          advanceDeletions(kubectl, machines, drains && { ...drains, log: warn }),
+        ),
+      );
+      const texts = refusals.isKnown ? refusals.value : [];
+      for (const text of texts.filter((each) => !sightings.has(each) && !signal.aborted)) {
         sightings.set(text, 1);
         warn(text);
       }
@@ -61,6 +67,7 @@ export async function reportMachines(
     return unready.length > 0 ? [describeMachines(unready)] : [];
   });
   let last = "";
+  // biome-ignore lint/plugin: the timer is no request, and only rejects when the work has ended
   while (await setTimeout(intervalMs, true, { signal, ref: false }).catch(() => false)) {
     const unmet = await stoppedBy(signal, poll);
     const text = unmet

@@ -7,6 +7,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { bestEffort } from "../../../model/observation.ts";
 import type { PauseCause } from "../../../model/reported-status.ts";
 import { refusedIf, type Verdict } from "../../../model/verdict.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
@@ -102,7 +103,7 @@ export async function whilePaused<T>(
   await setPause(management, cluster, cause);
   const result = await work().catch(async (error: unknown) => {
     // `status` shows a pause that remains.
-    if (!mustStay()) await setPause(management, cluster, undefined).catch(() => {});
+    if (!mustStay()) await bestEffort(setPause(management, cluster, undefined));
     throw error;
   });
   await setPause(management, cluster, undefined);

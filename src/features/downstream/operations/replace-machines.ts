@@ -7,6 +7,7 @@
  * machine no longer exists), controllers/taloscontrolplane_controller.go (does not support health checks).
  */
 
+import { optionalDetail } from "../../../model/observation.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { type Kubectl, watch, watchSeconds } from "../../../operations/clients/kubectl.ts";
 import type { ObjectCondition } from "../../../operations/clients/objects.ts";
@@ -112,7 +113,7 @@ async function waitForMachines(
   ...wait: Parameters<typeof waitUntil>
 ): Promise<string> {
   const missing = await waitUntil(...wait);
-  const causes = missing.length > 0 ? await diagnoseMachines(kubectl, cluster).catch(() => []) : [];
+  const causes = missing.length > 0 ? ((await optionalDetail(diagnoseMachines(kubectl, cluster))) ?? []) : [];
   return [...missing, ...causes.map((cause) => `${cause.node}: ${describeCause(cause)}`)].join("; ");
 }
 

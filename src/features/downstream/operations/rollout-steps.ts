@@ -2,6 +2,7 @@
 
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { allowed, unknown, type Verdict } from "../../../model/verdict.ts";
 import { type Kubectl, kubectlFor } from "../../../operations/clients/kubectl.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
@@ -33,7 +34,8 @@ export function handOver(kubeconfig: KubeconfigText, cluster: string, replicas: 
     // The engine also takes real time in the lab.
     for (const end = Date.now() + applySeconds * 1000; Date.now() < end; await pause(2)) {
       throwIfStopped();
-      if (await release(kubectl, cluster, replicas).catch(() => false)) return;
+      const isReleased = await observe(() => release(kubectl, cluster, replicas));
+      if (isReleased.isKnown && isReleased.value) return;
     }
     throw new Error(`the TalosControlPlane of the cluster ${cluster} does not have its new spec yet; run \`up\` again`);
   });

@@ -4,6 +4,7 @@ import { isByPulumi } from "../../../addons/delivery/delivery.ts";
 import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import { type RunContext, StackRun } from "../../../cli/run/stack-run.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { Askpass } from "../../../util/askpass.ts";
 import { outdatedFiles } from "./git-status.ts";
 import { type Clone, type GitUser, remoteOf, withClone } from "./render/repository.ts";
@@ -58,7 +59,8 @@ export async function requirePushAccess(context: RunContext, clusters: string[])
         writable.add(key);
       } catch (error) {
         // Some files cannot be planned before `shared` is deployed. The cluster's own run checks again.
-        if ((await outdatedFiles(run, clone).catch(() => [])).length > 0) throw error;
+        const outdated = await observe(() => outdatedFiles(run, clone));
+        if (outdated.isKnown && outdated.value.length > 0) throw error;
       }
     });
   }

@@ -1,4 +1,5 @@
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { bestEffort } from "../../../model/observation.ts";
 import { readObject, watch, withKubectl } from "../../../operations/clients/kubectl.ts";
 import { pause, waitUntil } from "../../../util/wait.ts";
 import { deployed, hasFailed, hasStarted, type ProfileChart, stateOf, summaryType } from "./sveltos-status.ts";
@@ -29,7 +30,7 @@ export async function waitForProfile(
       let state = await read();
       if (state === hasStarted) {
         // The next read shows the result.
-        await watch(kubectl, place, "jsonpath={.status.featureSummaries[0].status}=Provisioned").catch(() => false);
+        await bestEffort(watch(kubectl, place, "jsonpath={.status.featureSummaries[0].status}=Provisioned"));
         state = await read();
       }
       if (state.startsWith(hasFailed)) throw new Error(state);

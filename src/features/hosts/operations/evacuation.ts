@@ -2,6 +2,7 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
+import { bestEffort, optionalDetail } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { offlineMembers } from "../../../operations/clients/cluster-tools.ts";
 import { alarmTypes } from "../../../operations/clients/etcd-status.ts";
@@ -103,9 +104,10 @@ export class Evacuation extends HostOperation {
   private async addBudgets(): Promise<void> {
     for (const [{ name }, step] of this.steps) {
       if (step.target !== undefined) continue;
-      const found = await this.tools
-        .use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl, name))
-        .catch(() => []);
+      const found =
+        (await optionalDetail(
+          this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl, name)),
+        )) ?? [];
       const { protections } = splitByProtection(found);
       const budgets = found.map((budget) => budget.name);
       const overridden = budgets.filter((budget) => isOverridden(budget, this.options.overrideBudgets));
@@ -118,9 +120,8 @@ export class Evacuation extends HostOperation {
   /** This only informs the user too. A migrated node keeps its zone label, but leaves the storage of the host behind. */
   private async addUnavailable(): Promise<void> {
     if (this.steps.size === 0) return;
-    const { restricted = [], nodes = [] } = await this.tools
-      .use(async ({ kubectl }): Promise<Partial<NodeVolumes>> => readVolumeCopies((await kubectl()).kubectl))
-      .catch((): Partial<NodeVolumes> => ({}));
+    const reading = this.tools.use(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl));
+    const { restricted = [], nodes = [] }: Partial<NodeVolumes> = (await optionalDetail(reading)) ?? {};
     const steps = [...this.steps.values()];
     for (const { label, affinity } of restricted) {
       const usable = nodes.filter((node) => node.isReady && canUse(node, affinity));
@@ -234,7 +235,7 @@ export class Evacuation extends HostOperation {
       }
     } catch (error) {
       // If this fails too, the mark remains for `resume`.
-      for (const node of running) await this.release(node).catch(() => {});
+      for (const node of running) await bestEffort(this.release(node));
       throw error;
     }
   }

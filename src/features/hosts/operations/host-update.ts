@@ -1,6 +1,7 @@
 /** Updates one host: empties it, runs the user's command, waits until it is healthy, and returns its nodes. */
 
 import { orrery } from "../../../config/command-name.ts";
+import { observe } from "../../../model/observation.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { clientOf } from "../../../proxmox/group-access.ts";
 import type { VmControl } from "../../../proxmox/vms/vm-control.ts";
@@ -188,8 +189,11 @@ export class HostUpdate {
       // A host answers until it has stopped its guests.
       return !hasRebooted && (await health.hosts.tasks(host)).includes("stopall") ? ["it stops its guests"] : [];
     };
-    const unchanged = async () =>
-      (await leaving().catch(() => ["away"])).length > 0 || hasRebooted ? [] : ["its reboot has not begun"];
+    const unchanged = async () => {
+      const seen = await observe(leaving);
+      // A host that does not answer can be rebooting.
+      return !seen.isKnown || seen.value.length > 0 || hasRebooted ? [] : ["its reboot has not begun"];
+    };
     // Between the end of its guests and the end of its API, a host looks as if it stays up.
     for (let round = 0; round < 10 && !hasRebooted; round += 1) {
       if ((await this.poll(unchanged, rebootDelaySeconds)).length > 0) return false;

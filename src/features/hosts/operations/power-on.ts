@@ -5,6 +5,7 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
+import { bestEffort, observe } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { hostsWithQuorum } from "../../../operations/conditions/conditions.ts";
@@ -54,8 +55,9 @@ export class PowerOn extends HostOperation {
   /** Passes if Proxmox VE does not answer yet. */
   private async requireQuorum(): Promise<void> {
     const { cluster, vms } = this.options;
-    const inventory = await inventoryFor([this.options], vms).catch(() => undefined);
-    const found = controlPlanesOf(nodesOf(this.options)).map((node) => inventory && vmOfNode(inventory, node));
+    const inventory = await observe(() => inventoryFor([this.options], vms));
+    if (!inventory.isKnown) return;
+    const found = controlPlanesOf(nodesOf(this.options)).map((node) => vmOfNode(inventory.value, node));
     const hosts = hostsWithQuorum(found.map((vm) => ({ ...vm, isRunning: vm?.status === "running" })));
     if (hosts.length === 0) return;
     const commands = hosts.map((host) => `\`${orrery(`resume ${host}`)}\``).join(" and then ");
@@ -89,7 +91,7 @@ export class PowerOn extends HostOperation {
       // The name of a downstream machine is unknown while its host is silent.
       const vm = nodesOf(this.options).includes(node) ? await this.vmOf(node) : await vms.locate({ vmId, host });
       if (vm.maintainedHost === vm.host) {
-        await vms.markShutdown(vm, false).catch(() => {});
+        await bestEffort(vms.markShutdown(vm, false));
         log(`${node.name} is not started, because ${vm.host} is in maintenance`);
         this.skipped.push(node.name);
         return [];

@@ -2,6 +2,7 @@
 
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { requireWithin } from "../../../util/wait.ts";
@@ -53,7 +54,8 @@ export class Resumption extends HostOperation {
     if (marked.length === 0) return;
     const running = new Set<HostedNode>();
     for (const { node, vm } of placedNodes(this.options, inventory)) {
-      if (await vms.isRunning(vm).catch(() => vm.status === "running")) running.add(node);
+      const isRunning = await observe(() => vms.isRunning(vm));
+      if (isRunning.isKnown ? isRunning.value : vm.status === "running") running.add(node);
     }
     // `power-on` starts a cluster that was shut down in the meantime.
     const isShutDown = running.size === 0 && marked.some(({ vm }) => vm.isShutDown);

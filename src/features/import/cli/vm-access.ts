@@ -4,6 +4,7 @@ import { type Get, resultOf } from "../../../cli/doctor/findings.ts";
 import { type Need, Permissions } from "../../../cli/doctor/missing-privileges.ts";
 import { type HostGroup, hostGroups } from "../../../config/host-groups.ts";
 import type { SharedConfig } from "../../../config/index.ts";
+import { observe } from "../../../model/observation.ts";
 import { ProxmoxApi } from "../../../proxmox/api.ts";
 import { accountOf, groupVariables, type Variables } from "../../../proxmox/credentials.ts";
 import { checkEndpoints, describeEndpointProblem } from "../../../proxmox/group-access.ts";
@@ -54,8 +55,8 @@ async function requireInGroup(
     const paths = [...inPool, `/vms/${vmid}`];
     needs.push({ privileges: ["VM.Config.Disk"], paths, purpose, grant: [inPool[0] ?? "/vms", "OrreryVMs"] });
     // The provider reports a host that does not answer.
-    const config = await get<object>(`/nodes/${node}/qemu/${vmid}/config`).catch(() => ({}));
-    needs.push(...(await volumeNeeds(permissions, vmid, config)));
+    const config = await observe(() => get<object>(`/nodes/${node}/qemu/${vmid}/config`));
+    if (config.isKnown) needs.push(...(await volumeNeeds(permissions, vmid, config.value)));
   }
   const ids = vms.map(({ vmid }) => vmid).sort((a, b) => a - b);
   const outside = await permissions.checkMembers(pool, ids, ["VM.Config.Disk"]);

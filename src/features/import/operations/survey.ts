@@ -1,6 +1,7 @@
 /** Finds the nodes of a running cluster. All requests only read. */
 import type { KubernetesObject, Versions } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { canonicalAddress } from "../../../model/ranges.ts";
 import type { GateNode } from "../../../operations/clients/cluster-nodes.ts";
@@ -56,7 +57,9 @@ export function surveyCluster(access: Access, planned: AnyNode[], file: string):
       throw new Error(`${address} is the ${answer.role} ${answer.name}, but ${file} has the ${role} ${name} there`);
     }
     const missing = planned.filter(({ name }) => !nodes.some((node) => node.name === name));
-    const [members, releases] = await Promise.all([listNodes(tools), listReleases(tools)]).catch(() => []);
+    // Without the releases, the caller warns that Kubernetes does not answer.
+    const listed = await observe(() => Promise.all([listNodes(tools), listReleases(tools)]));
+    const [members, releases] = listed.isKnown ? listed.value : [];
     const names = members?.map(({ name }) => name);
     const others = names?.filter((name) => !planned.some((node) => node.name === name)) ?? [];
     if (others.length > 0) {
@@ -65,9 +68,10 @@ export function surveyCluster(access: Access, planned: AnyNode[], file: string):
       );
     }
     // A machine in maintenance mode needs a configuration, even if Kubernetes remembers it.
-    const stages = await inBatches(missing, async (node) =>
-      node.isOffline ? "unknown" : tools.talosctl.stage(node).catch(() => "unknown"),
-    );
+    const stages = await inBatches(missing, async (node) => {
+      const stage = node.isOffline ? undefined : await observe(() => tools.talosctl.stage(node));
+      return stage?.isKnown ? stage.value : "unknown";
+    });
     const silent = missing.filter(
       ({ name }, index) => stages[index] !== "maintenance" && (names?.includes(name) ?? true),
     );

@@ -3,6 +3,7 @@
 import { type ClusterCommand, notDeployed, withStoredCluster } from "../../../../cli/context/with-cluster.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
+import { observe } from "../../../../model/observation.ts";
 import { fetchKubeconfig } from "../../../../operations/certificates/fetch-kubeconfig.ts";
 import { describeVolumeCause } from "../../../../operations/observed/platform/volume-causes.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
@@ -72,7 +73,8 @@ export async function lostVolumeWarnings({ request, terminal }: Session, cluster
     return causes.filter(({ state }) => state === "failed").map(describeVolumeCause);
   };
   // A cluster can be shut down, or wait for its first `up`.
-  return (await withStoredCluster(cluster, request, { ...terminal, log() {} }, read).catch(() => [])) ?? [];
+  const warnings = await observe(() => withStoredCluster(cluster, request, { ...terminal, log() {} }, read));
+  return (warnings.isKnown && warnings.value) || [];
 }
 
 export function erasedItems({ plan, note }: Running): ErasedItem[] {
@@ -113,7 +115,8 @@ async function withKubernetes<T>(
 ): Promise<T> {
   const result = await withStoredCluster(cluster, request, terminal, async (found) => {
     // In another subnet, the state has the previous endpoint until the last `up`.
-    const kubeconfig = await fetchKubeconfig(found.cluster).catch(() => found.kubeconfig());
+    const fetched = await observe(() => fetchKubeconfig(found.cluster));
+    const kubeconfig = fetched.isKnown ? fetched.value : await found.kubeconfig();
     return { value: await work(kubeconfig ?? notDeployed(cluster), [...found.clusterState.deployed.nodes.keys()]) };
   });
   return (result ?? notDeployed(cluster)).value;

@@ -8,6 +8,7 @@ import { exampleKey } from "../../../../config/backup.ts";
 import type { ClusterConfig } from "../../../../config/cluster.ts";
 import { keysIn, type PublicKeys } from "../../../../config/public-keys.ts";
 import type { SharedConfig } from "../../../../config/shared.ts";
+import { observe } from "../../../../model/observation.ts";
 import { Bucket, type BucketAccess, serverOf } from "../../../../operations/snapshots/bucket.ts";
 import { Store } from "../../../../operations/snapshots/store.ts";
 import { sharedStack } from "../../../../program/names.ts";
@@ -64,8 +65,8 @@ export async function secretOf(engine: Engine, destination: Destination): Promis
   // The lab's own buckets accept any secret.
   if (serverOf(endpoint) !== endpoint) return "lab";
   for (const stack of stacks) {
-    const secret = await engine.run(stack, ["config", "get", `orrery:${backupSecretKey}`]).catch(() => "");
-    if (secret) return secret.trim();
+    const secret = await observe(() => engine.run(stack, ["config", "get", `orrery:${backupSecretKey}`]));
+    if (secret.isKnown && secret.value) return secret.value.trim();
   }
   const saved = stacks
     .map((stack) => storeOf(engine.folders, stack)?.access)

@@ -2,6 +2,7 @@
 
 import { fittingSalt } from "../../../../cli/backend/any-salt.ts";
 import { saltOf } from "../../../../cli/state/passphrase.ts";
+import { observe } from "../../../../model/observation.ts";
 import { gitInSite } from "../../../../util/git.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
 import { decryptedState } from "./saved-secrets.ts";
@@ -10,9 +11,11 @@ import { decryptedState } from "./saved-secrets.ts";
 export async function hasEarlierPassphrase({ passphrase, stacks }: RecoveryFile, project: string): Promise<boolean> {
   // An attribute can mark the stack files as binary.
   const args = ["log", "--format=", "--patch", "--text", "-G", "encryptionsalt", "--", "Pulumi.*.yaml"];
-  const { stdout } = await gitInSite(project, args).catch(() => ({ stdout: "" }));
+  const history = await observe(() => gitInSite(project, args));
+  // Without the history, nothing proves that the file belongs to this site.
+  if (!history.isKnown) return false;
   const salts = Object.values(stacks).flatMap(({ state }) => saltOf(state) ?? []);
-  const committed = salts.filter((salt) => stdout.includes(salt));
+  const committed = salts.filter((salt) => history.value.stdout.includes(salt));
   return (await fittingSalt(passphrase, committed)) !== undefined;
 }
 

@@ -7,6 +7,7 @@ import type { Engine } from "../../../../cli/engine/engine.ts";
 import { orrery } from "../../../../config/command-name.ts";
 import { keysIn } from "../../../../config/public-keys.ts";
 import { messageOf } from "../../../../model/message.ts";
+import { observe } from "../../../../model/observation.ts";
 import type { Exposure } from "../../../../model/reported-status.ts";
 import { readStates } from "./backend-states.ts";
 import { type BucketChoice, bucketUrl, type Choices, choicesOf, uncoveredStacks } from "./coverage.ts";
@@ -20,7 +21,8 @@ export async function findExposures(engine: Engine): Promise<Exposure[]> {
   const own = choicesOf(engine).own.flatMap(({ stack, bucket }) => (bucket ? { stack, bucket } : []));
   if (own.length === 0) return [];
   // Without the backend, the stack files still name the clusters.
-  const choices = choicesOf(engine, await readStates(engine).catch(() => ({})));
+  const states = await observe(() => readStates(engine));
+  const choices = choicesOf(engine, states.isKnown ? states.value : {});
   const suspects = own.filter(({ bucket }) => uncoveredStacks(choices, bucket.publicKey, bucket).length > 0);
   const byBucket = new Map(suspects.toReversed().map((each) => [bucketUrl(each.bucket), each]));
   const found = [...byBucket].map(async ([url, { stack, bucket }]): Promise<Exposure[]> => {

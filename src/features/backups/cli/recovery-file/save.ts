@@ -8,6 +8,7 @@ import { orrery } from "../../../../config/command-name.ts";
 import { printable } from "../../../../config/printable.ts";
 import { keysIn, type PublicKeys } from "../../../../config/public-keys.ts";
 import { messageOf } from "../../../../model/message.ts";
+import { bestEffort, observe } from "../../../../model/observation.ts";
 import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
 import { writeAtomically } from "../../../../util/write-atomically.ts";
 import { fileTime } from "../../operations/backup.ts";
@@ -33,7 +34,8 @@ export async function saveAfterChanges(engine: Engine): Promise<void> {
     process.stderr.write(`warning: ${printable(failureText(error))}\n`);
   });
   // `status` and `doctor` report a search that fails.
-  for (const { message, fix, isKnown } of await findExposures(engine).catch(() => [])) {
+  const exposures = await observe(() => findExposures(engine));
+  for (const { message, fix, isKnown } of exposures.isKnown ? exposures.value : []) {
     if (isKnown) process.stderr.write(`warning: ${printable(`${message}; ${fix}`)}\n`);
   }
 }
@@ -72,7 +74,9 @@ export async function saveInBucket(
   const stacks = versionsOf(states);
   if (!Object.values(stacks).some(({ origin }) => origin)) return undefined;
   const publicKey = warned(recipientsOf(engine, states, destination));
-  const saved = isRequested ? undefined : await store.summaryOf(latestFile(files)).catch(() => undefined);
+  const latest = isRequested ? undefined : await observe(() => store.summaryOf(latestFile(files)));
+  // A summary that cannot be read counts as outdated, so a new file is saved.
+  const saved = latest?.isKnown ? latest.value : undefined;
   if (saved?.publicKey === publicKey && changedStacks(saved.stacks, stacks).length === 0) return undefined;
 
   const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
@@ -98,7 +102,7 @@ export async function saveInBucket(
       `${location} does not replace the latest recovery file, because ${conflict.reason}; ${conflictHint()}`,
     );
   // A bucket can forbid deletions, and the next command tries again.
-  await store.expire(files, summary, destination).catch(() => {});
+  await bestEffort(store.expire(files, summary, destination));
   return location;
 }
 

@@ -3,6 +3,7 @@
 import type { Engine, EngineStack } from "../../../../cli/engine/engine.ts";
 import { cliWithoutStack, orrery } from "../../../../config/command-name.ts";
 import { enforceFindings, refusals } from "../../../../model/findings.ts";
+import { observe } from "../../../../model/observation.ts";
 import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
 import { destinationOf, openRecoveryStore } from "./destination.ts";
 import { latestFile } from "./store.ts";
@@ -27,21 +28,20 @@ function savedVersionsOf(engine: Engine): Promise<Versions> {
 
 /** Returns undefined if the bucket has no state of the stack, or does not answer. */
 export async function savedVersionOf(engine: Engine, stack: string): Promise<Version | undefined> {
-  return (await savedVersionsOf(engine).catch(() => undefined))?.[stack];
+  const versions = await observe(() => savedVersionsOf(engine));
+  return versions.isKnown ? versions.value[stack] : undefined;
 }
 
 /** An `unknown` age does not stop `up`, which can be the repair of the bucket. Saving the file reports the cause. */
 export async function ageOf(engine: Engine, stack: string): Promise<"older" | "current" | "unknown"> {
-  try {
+  const isOlder = await observe(async () => {
     const saved = (await savedVersionsOf(engine))[stack];
     // In this order, the file of a concurrent command cannot be newer than the state.
     const state = saved && (await engine.readState(stack));
-    return saved && state && conflictOf({ [stack]: saved }, { [stack]: versionOf(state) })?.staleStack
-      ? "older"
-      : "current";
-  } catch {
-    return "unknown";
-  }
+    return saved && state && conflictOf({ [stack]: saved }, { [stack]: versionOf(state) })?.staleStack;
+  });
+  if (!isOlder.isKnown) return "unknown";
+  return isOlder.value ? "older" : "current";
 }
 
 export function staleText(stack: string): string {

@@ -11,6 +11,7 @@
 
 import { restoredAnnotation } from "../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
+import { observe } from "../../../../model/observation.ts";
 import { Bucket } from "../../../../operations/snapshots/bucket.ts";
 import { sha256 } from "../../../../util/checksums.ts";
 import { linesOf, linesText, markContested, readSeen, twoWritersHint, writeSeen } from "./lines.ts";
@@ -74,14 +75,12 @@ export async function loadObjects(folder: string, context: Context): Promise<Kub
   if (!content) throw new Error(`the saved objects of ${bucket}/${folder} do not exist`);
   const decrypter = new (await import("age-encryption")).Decrypter();
   decrypter.addPassphrase(passwordOf(key, context) ?? passwordIn(context));
-  try {
-    return JSON.parse(await decrypter.decrypt(content, "text")).items;
-  } catch {
-    const cause = passwordOf(key, context)
-      ? "damaged"
-      : "from a cluster with other secrets, such as a destroyed one, and only opens with the state in that cluster's recovery file";
-    throw new Error(`cannot decrypt ${bucket}/${key}: it is ${cause}`);
-  }
+  const objects = await observe(async () => JSON.parse(await decrypter.decrypt(content, "text")).items);
+  if (objects.isKnown) return objects.value;
+  const cause = passwordOf(key, context)
+    ? "damaged"
+    : "from a cluster with other secrets, such as a destroyed one, and only opens with the state in that cluster's recovery file";
+  throw new Error(`cannot decrypt ${bucket}/${key}: it is ${cause}`);
 }
 
 /** Returns the password of an existing folder, which can be from before the cluster got new keys. */

@@ -1,5 +1,6 @@
 /** Decides which items `up` holds for a restore, so that none starts empty unnoticed. */
 import { isDeepStrictEqual } from "node:util";
+import { observe } from "../../../../model/observation.ts";
 import { BucketError } from "../../../../operations/snapshots/bucket.ts";
 import { latestWithRival } from "./doubt.ts";
 import { loadObjects } from "./folders.ts";
@@ -44,10 +45,8 @@ export async function holdIfDue(
     warn(`when ${itemId(item)} has a new backup, remove it from backup.startEmpty`);
   if (item.startEmpty || !isIn(last, item)) return;
   // The bucket must not block an item that exists.
-  const points = await methodOf(item)
-    .list(item, context)
-    .catch(() => undefined);
-  if (points?.length === 0)
+  const points = await observe(() => methodOf(item).list(item, context));
+  if (points.isKnown && points.value.length === 0)
     warn(`${itemId(item)} is not restored: s3://${access.bucket} at ${access.endpoint} has no backup of it`);
 }
 

@@ -9,6 +9,7 @@ import { orrery } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { annotated, restoredAnnotation } from "../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
+import { observe } from "../../../../model/observation.ts";
 import { readObject } from "../../../../operations/clients/kubectl.ts";
 import { createMissing, mergeInto, placeOf, putObject } from "../../../../operations/clients/write-objects.ts";
 import { Bucket, BucketError } from "../../../../operations/snapshots/bucket.ts";
@@ -96,7 +97,8 @@ async function acceptExisting(item: BackupItem, context: DataContext): Promise<v
   const secret = item.startEmpty ? undefined : await read(item, context);
   if (!secret || secret.metadata.annotations?.[restoredAnnotation] !== undefined) return;
   // The bucket must not block an item that exists.
-  const folder = await equalBackup(item, secret, context).catch(() => undefined);
+  const equal = await observe(() => equalBackup(item, secret, context));
+  const folder = equal.isKnown && equal.value;
   if (folder)
     await mergeInto(context.kubectl, placeOf(secret), { metadata: { annotations: { [restoredAnnotation]: folder } } });
 }

@@ -2,6 +2,7 @@
 import { cli } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { messageOf } from "../../../../model/message.ts";
+import { bestEffort } from "../../../../model/observation.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import { createMissing, placeOf } from "../../../../operations/clients/write-objects.ts";
 import { classBeside, isStatic } from "../../../../operations/observed/storage/snapshot-classes.ts";
@@ -115,7 +116,7 @@ async function holdIfLost(item: BackupItem, context: DataContext): Promise<boole
   const point = pointFor(item, points, context);
   if ((point || incompleteFor(item, points, context)) && (await holdUnlessInUse(item, context))) {
     // The restore tries again, and reports a failure.
-    if (point) await returnSecretsEarly(point, context).catch(() => {});
+    if (point) await bestEffort(returnSecretsEarly(point, context));
     return true;
   }
   await release(item, context);
@@ -215,7 +216,7 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: RollBack
   if (!isChecked && live) await drill(item, point, context);
   const source = new Mover(item, "backup", kubectl);
   // A killed mover would leave its lock in the repository. The backup of a damaged volume can fail.
-  if (await source.isRunning()) await source.finish(`the backup of ${itemId(item)}`, context).catch(() => {});
+  if (await source.isRunning()) await bestEffort(source.finish(`the backup of ${itemId(item)}`, context));
   await requirePoint(item, point, context);
   const continues = isChecked && held && !held.point?.rival && !successor;
   const note: Restore = continues ? held : { point, replaces: live?.metadata.uid, successor };

@@ -7,6 +7,7 @@
  */
 
 import { messageOf } from "../../../../model/message.ts";
+import { observe } from "../../../../model/observation.ts";
 import type { Tools } from "../../../../operations/clients/cluster-tools.ts";
 import { type NodeAddress, problemOf, type Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
@@ -28,10 +29,8 @@ interface RestartOptions {
 export function readWorkers(workers: NodeAddress[], talosctl: Talosctl): Promise<RunningWorker[]> {
   const read = async (node: NodeAddress): Promise<RunningWorker> => {
     const bootedAt = await bootOf(node, talosctl);
-    const hasPods = await talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 }).then(
-      ({ stdout }) => stdout.includes("CONTAINER_RUNNING"),
-      () => true,
-    );
+    const listed = await observe(() => talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 }));
+    const hasPods = !listed.isKnown || listed.value.stdout.includes("CONTAINER_RUNNING");
     return { name: node.name, address: node.address, bootedAt, hasPods };
   };
   return Promise.all(workers.map(read));
@@ -71,9 +70,7 @@ export async function restartWorkers(workers: RunningWorker[], tools: Tools, opt
   }
 }
 
-function bootOf(node: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
-  return talosctl.machineStatus(node).then(
-    ({ bootedAt }) => bootedAt,
-    () => undefined,
-  );
+async function bootOf(node: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
+  const status = await observe(() => talosctl.machineStatus(node));
+  return status.isKnown ? status.value.bootedAt : undefined;
 }

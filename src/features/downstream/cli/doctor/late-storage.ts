@@ -6,6 +6,7 @@
 
 import { type Diagnosis, type Get, type Planned, warning } from "../../../../cli/doctor/findings.ts";
 import { imageStorageOf } from "../../../../config/shared.ts";
+import { observe } from "../../../../model/observation.ts";
 import { machineHosts } from "../../infrastructure/cluster-api-hosts.ts";
 
 const fileServers = ["nfs", "cifs"];
@@ -26,9 +27,9 @@ export async function checkLateStorage(
   });
   const late = storages.find(({ storage, type = "" }) => used.includes(storage) && fileServers.includes(type));
   if (!late) return [];
-  const options = await get<Record<string, unknown>>(`/nodes/${host}/config`).catch(() => undefined);
-  if (Number(options?.[delayOption]) > 0) return [];
-  const doubt = options ? "" : ", unless it has a delay already; reading that failed, and needs Sys.Audit on /";
+  const options = await observe(() => get<Record<string, unknown>>(`/nodes/${host}/config`));
+  if (options.isKnown && Number(options.value[delayOption]) > 0) return [];
+  const doubt = options.isKnown ? "" : ", unless it has a delay already; reading that failed, and needs Sys.Audit on /";
   return [
     warning(
       `after a power failure, downstream VMs on ${host} stay off if storage ${late.storage} with their boot image starts later than the host`,

@@ -19,6 +19,7 @@ import { leavesOf } from "../../../../config/leaf-values.ts";
 import { pathOf } from "../../../../config/problems.ts";
 import { isInZone } from "../../../../model/dns-zones.ts";
 import { messageOf } from "../../../../model/message.ts";
+import { observe } from "../../../../model/observation.ts";
 import { forwardingOf } from "../../../../program/plan/dns/forwarding.ts";
 import { serviceNamesOf } from "../../../../program/plan/dns/local-names.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
@@ -77,12 +78,12 @@ async function checkCertificates({ config, shared }: ClusterPlan, probe: Probes[
 
 /** Source: github.com/proxmox/pve-manager: PVE/API2/APT.pm (`versions` lists an optional package only if it is installed). */
 async function checkFrr({ facts }: ClusterPlan, get: Get): Promise<Diagnosis[]> {
-  const lacks = (host: string) =>
-    get<{ Package: string; CurrentState: string }[]>(`/nodes/${host}/apt/versions`).then(
-      (packages) => !packages.some((each) => each.Package === "frr-pythontools" && each.CurrentState === "Installed"),
-      // The checks of hosts and privileges report the reason.
-      () => false,
-    );
+  const lacks = async (host: string) => {
+    const seen = await observe(() => get<{ Package: string; CurrentState: string }[]>(`/nodes/${host}/apt/versions`));
+    // The checks of hosts and privileges report the reason.
+    if (!seen.isKnown) return false;
+    return !seen.value.some((each) => each.Package === "frr-pythontools" && each.CurrentState === "Installed");
+  };
   const ofHost = async (host: string) =>
     (await lacks(host))
       ? [error(`FRR, which EVPN needs, is not installed on ${host}`, "apt install frr frr-pythontools")]

@@ -3,6 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { AddonPlan } from "../../../../addons/addon.ts";
 import { messageOf } from "../../../../model/message.ts";
+import { observe } from "../../../../model/observation.ts";
 import { repositoryName } from "../../../../model/repository-name.ts";
 import type { Askpass } from "../../../../util/askpass.ts";
 import { configOptions, keepLineEndings } from "../../../../util/git.ts";
@@ -130,7 +131,8 @@ export class Clone {
     if (commit === this.head) return true;
     if (!isCommitId(commit)) return false;
     const list = async (id?: string): Promise<string> => (id ? this.git("ls-tree", "-r", id, "--", ...folders) : "");
-    const other = await list(commit).catch(async () => list(await this.fetch(commit)));
+    const local = await observe(() => list(commit));
+    const other = local.isKnown ? local.value : await list(await this.fetch(commit));
     return other === (await list(this.head));
   }
 
@@ -148,19 +150,20 @@ export class Clone {
     return this.commitAsUser(args, this.site).catch(async (error: unknown) => {
       // A script cannot unlock the key with which a person signs in the same checkout.
       if (!this.site || this.user.askpass) throw error;
-      const commit = await this.commitAsUser(args).catch(() => Promise.reject(error));
+      const commit = await observe(() => this.commitAsUser(args));
+      if (!commit.isKnown) throw error;
       this.user.warn?.(
         `cannot sign the commit for ${this.name} with the site's key, so only your global settings of Git apply to it; unlock that key in its agent: docs/gitops.md#credentials`,
       );
-      return commit;
+      return commit.value;
     });
   }
 
   private async commitAsUser(args: string[], site?: SiteGit): Promise<string> {
     const git = (words: string[], asks = false): Promise<string> =>
       callGit(this.folder, words, { site, asks }, this.user);
-    const isKnown = await git(["-c", "user.useConfigOnly=true", "var", "GIT_COMMITTER_IDENT"]).catch(() => "");
-    const author = isKnown ? [] : configOptions("user.name=Orrery", "user.email=orrery@localhost");
+    const identity = await observe(() => git(["-c", "user.useConfigOnly=true", "var", "GIT_COMMITTER_IDENT"]));
+    const author = identity.isKnown ? [] : configOptions("user.name=Orrery", "user.email=orrery@localhost");
     const signs = await git(["config", "--type=bool", "--default=false", "commit.gpgSign"]);
     if (signs !== "true") return git([...author, "commit-tree", ...args]);
     const isSsh = (await git(["config", "--default=", "gpg.format"])) === "ssh";

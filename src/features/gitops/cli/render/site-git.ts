@@ -1,5 +1,6 @@
 /** Reads the settings and the remotes that the user's own `git push` has in the site. */
 
+import { observe } from "../../../../model/observation.ts";
 import { repositoryName } from "../../../../model/repository-name.ts";
 import { gitInSite, hasRepository } from "../../../../util/git.ts";
 import { run } from "../../../../util/run-tool.ts";
@@ -86,8 +87,8 @@ async function namesBehindAlias(url: string, ssh: string, cwd: string): Promise<
   const [, alias] = /^ssh:\/\/(?:[^@/]+@)?(\w[^/:]*)/.exec(url) ?? /^(?:[^@/]+@)?(\w[^/:]*):(?!\/\/|:)/.exec(url) ?? [];
   if (!alias) return [];
   const options = { cwd, timeoutSeconds: 10, isDetached: true };
-  const answer = await run("sh", ["-c", `${ssh} -G "$0"`, alias], options).catch(() => undefined);
-  const host = /^hostname (\S+)/m.exec(answer?.stdout ?? "")?.[1] ?? alias;
+  const answer = await observe(() => run("sh", ["-c", `${ssh} -G "$0"`, alias], options));
+  const host = /^hostname (\S+)/m.exec(answer.isKnown ? answer.value.stdout : "")?.[1] ?? alias;
   // GitHub and GitLab also serve SSH on port 443 of such a host.
   return [host, host.replace(/^(alt)?ssh\./, "")].map((each) => `${each}/${pathOf(repositoryName(url))}`);
 }

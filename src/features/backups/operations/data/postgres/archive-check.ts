@@ -4,6 +4,7 @@
  * also true without an archive), pkg/specs/roles.go.
  */
 import { redacted } from "../../../../../config/secret-text.ts";
+import { observe } from "../../../../../model/observation.ts";
 import { type Kubectl, readObject } from "../../../../../operations/clients/kubectl.ts";
 import type { PodObject } from "../../../../../operations/clients/objects.ts";
 import { Bucket } from "../../../../../operations/snapshots/bucket.ts";
@@ -52,8 +53,9 @@ export async function archiveFailure(
   let outdated: string | undefined;
   for (let waited = 0; waited === 0 || (outdated && waited < restartSeconds); waited += pullSeconds) {
     [outdated] = await tryUntil(async () => outdatedParts(place, await read(), archiver, context), pullSeconds);
-    const reason = outdated && (await pullFailure(place, context.kubectl).catch(() => undefined));
-    if (reason) return { reason, cause: "image" };
+    // A failed pull only ends the wait early. Otherwise, the checks below report the outdated pods.
+    const pull = outdated ? await observe(() => pullFailure(place, context.kubectl)) : undefined;
+    if (pull?.isKnown && pull.value) return { reason: pull.value, cause: "image" };
   }
   if (outdated && !(await read()).status?.readyInstances) return { reason: outdated, cause: "start" };
   let segment: string | undefined;

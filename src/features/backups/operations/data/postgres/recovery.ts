@@ -6,6 +6,7 @@
  */
 
 import { restoredAnnotation } from "../../../../../model/annotated.ts";
+import { optionalDetail } from "../../../../../model/observation.ts";
 import type { Kubectl } from "../../../../../operations/clients/kubectl.ts";
 import type { PodObject } from "../../../../../operations/clients/objects.ts";
 import { createMissing } from "../../../../../operations/clients/write-objects.ts";
@@ -86,7 +87,7 @@ export async function recoveryOf(place: Place, kubectl: Kubectl): Promise<Transf
   if (!failed || inPhase("Succeeded").length > 0) return { state: "waiting", text };
   // The plugin runs Barman in a sidecar.
   const pod = [failed.metadata.name, "--namespace", place.namespace];
-  const log = await kubectl("logs", ...pod, "--all-containers", "--tail=200").catch(() => "");
+  const log = (await optionalDetail(kubectl("logs", ...pod, "--all-containers", "--tail=200"))) ?? "";
   return { state: "failed", text: reasonIn(log) ?? `pod ${failed.metadata.name} has failed` };
 }
 

@@ -5,6 +5,7 @@
  */
 import { redacted } from "../../../../../config/secret-text.ts";
 import type { KubernetesObject } from "../../../../../model/facts.ts";
+import { type Observation, observe } from "../../../../../model/observation.ts";
 import { type Kubectl, listObjects } from "../../../../../operations/clients/kubectl.ts";
 import type { ClaimObject, ObjectCondition, PodObject } from "../../../../../operations/clients/objects.ts";
 import { reporting } from "../../../../../operations/clients/progress.ts";
@@ -89,7 +90,9 @@ export class Mover {
   /** Returns the ends of the logs of the last job, and of the pods that have failed since. */
   async logs(): Promise<string[]> {
     const last = (await this.read())?.status?.latestMoverStatus?.logs ?? "";
-    return [last, ...(await Promise.all((await this.pods()).filter(hasFailed).map((pod) => this.logOf(pod))))];
+    const failed = await Promise.all((await this.pods()).filter(hasFailed).map((pod) => this.logOf(pod)));
+    // A snapshot whose log cannot be read gets no verdict, like one that a scheduled job has saved.
+    return [last, ...failed.flatMap((log) => (log.isKnown ? log.value : []))];
   }
 
   /** Returns the time of the last backup job if it has found no files, and has therefore saved no snapshot. */
@@ -151,12 +154,14 @@ export class Mover {
     await this.kubectl("delete", ...place, "--ignore-not-found", "--cascade=foreground", "--timeout=300s");
   }
 
-  private logOf({ metadata: { name } }: PodObject): Promise<string> {
-    return this.kubectl("logs", name, ...this.inNamespace, "--tail=40").catch(() => "");
+  private logOf({ metadata: { name } }: PodObject): Promise<Observation<string>> {
+    return observe(() => this.kubectl("logs", name, ...this.inNamespace, "--tail=40"));
   }
 
   private async errorOf(pod: PodObject): Promise<string> {
-    const lines = (await this.logOf(pod)).trim().split("\n");
+    const log = await this.logOf(pod);
+    if (!log.isKnown) return `cannot read the log of pod ${pod.metadata.name}: ${log.reason}`;
+    const lines = log.value.trim().split("\n");
     const errors = lines.filter((line) => /error|fatal|warning/i.test(line));
     return redacted((errors.length > 0 ? errors : lines).slice(-3).join("; ")) || `pod ${pod.metadata.name} has no log`;
   }

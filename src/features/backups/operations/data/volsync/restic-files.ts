@@ -5,6 +5,7 @@
  */
 import { createDecipheriv, scrypt } from "node:crypto";
 import { zstdDecompressSync } from "node:zlib";
+import { observe } from "../../../../../model/observation.ts";
 import { Bucket, type BucketAccess, type BucketObject } from "../../../../../operations/snapshots/bucket.ts";
 
 const [ivBytes, macBytes, keyBytes] = [16, 16, 32];
@@ -28,11 +29,9 @@ export async function readResticFiles<Content>(
     const id = JSON.stringify([file, password]);
     if (known.has(id)) return known.get(id) as T;
     const bytes = await bucket.read(file.key);
-    try {
-      known.set(id, bytes && (await open(bytes)));
-    } catch {
-      // Only the MAC would tell a wrong key from a damaged file.
-    }
+    // Only the MAC would tell a wrong key from a damaged file.
+    const content = await observe(async () => bytes && open(bytes));
+    if (content.isKnown) known.set(id, content.value);
     return known.get(id) as T | undefined;
   };
   const files = await bucket.list(`${repository}/${folder}/`);
