@@ -1,7 +1,7 @@
 /** Checks of a cluster before a rotation starts or continues. They change nothing. */
 
 import { cli } from "../../../config/command-name.ts";
-import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { issuerIn } from "../../../operations/certificates/issuer.ts";
 import { type Api, apiNames } from "../../../operations/certificates/rotation-record.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
@@ -86,16 +86,17 @@ export async function requireLost(cluster: RunningCluster, leftOut: AnyNode[]): 
  * @throws Error if the cluster has other nodes, or cannot tolerate the rotation
  */
 export async function requireStartable(
-  { cluster, requireReady }: Pick<OperationOptions, "cluster" | "requireReady">,
+  { cluster, requireReady, log }: Pick<OperationOptions, "cluster" | "requireReady" | "log">,
   known: string[],
   needsHealth: boolean,
 ): Promise<void> {
   await new ClusterTools(cluster).use(async ({ talosctl, kubectl }) => {
-    const reading = kubectl().then((api) => api.nodes());
-    const seen = await reading.catch((error: unknown) => {
-      if (needsHealth) throw new Error(`Kubernetes is not available: ${messageOf(error)}`);
-      return [];
-    });
+    const listed = await observe(async () => (await kubectl()).nodes());
+    if (!listed.isKnown) {
+      if (needsHealth) throw new Error(`Kubernetes is not available: ${listed.reason}`);
+      return log(`warning: cannot check for nodes outside the stack, which would be locked out: ${listed.reason}`);
+    }
+    const seen = listed.value;
     const unknown = seen.map(({ name }) => name).filter((name) => !known.includes(name));
     if (unknown.length > 0) {
       throw new Error(

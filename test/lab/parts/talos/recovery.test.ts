@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { healthCheck } from "../../../../src/config/health-check.ts";
 import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
+import { requireStartable } from "../../../../src/features/rotation/operations/preflight.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import type { GateOptions } from "../../../../src/operations/health/rollout-state.ts";
@@ -117,6 +118,13 @@ describe("reboots of nodes with replicas", () => {
     rig.lab.world.faults.add({ provider: "kubectl", operation: "get", kind: "error" });
     assert.deepEqual(await reboot.order(["node21"]), ["node21"]);
     assert.match(rig.logged.join("\n"), /^warning: cannot check for another run or an interrupted upgrade: .*injected/);
+  });
+
+  it("warns before a rotation of the Talos CA if it cannot check for nodes outside the stack", async () => {
+    await assert.rejects(requireStartable(rig.options, ["node11"], false), /would be locked out \(node12/);
+    rig.lab.world.faults.add({ provider: "kubectl", operation: "get", kind: "error" });
+    await requireStartable(rig.options, ["node11"], false);
+    assert.match(rig.logged.join("\n"), /^warning: cannot check for nodes outside the stack, .*injected/);
   });
 
   it("orders requested reboots, and refuses them beside another run or an interrupted upgrade", async () => {
