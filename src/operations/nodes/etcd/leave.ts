@@ -5,6 +5,7 @@
  */
 
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { pause, requireWithin, tryUntil } from "../../../util/wait.ts";
 import type { OperationOptions } from "../../clients/cluster-tools.ts";
 import { type NodeAddress, problemOf, type Talosctl } from "../../clients/talosctl.ts";
@@ -62,11 +63,19 @@ export class MemberRemovals {
    * A node that does not answer has no VIP to give up.
    */
   handOverVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
-    return this.releaseVip(node, talosctl).catch((error: unknown) => this.options.log(messageOf(error)));
+    return this.releaseVip(node, talosctl).catch((error: unknown) =>
+      this.options.log(
+        `cannot hand over the VIP if ${node.name} holds it, so the endpoint can be down for a minute: ${messageOf(error)}`,
+      ),
+    );
   }
 
   private async releaseVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
-    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => "");
+    const read = (): Promise<string> => talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+    const first = await observe(read);
+    // One failed request doesn't prove that the node is down.
+    if (!first.isKnown && !(await observe(() => talosctl.addresses(node))).isKnown) return;
+    const running = first.isKnown ? first.value : await read();
     // Without a VIP, the endpoint can be the node's own address.
     const vips = [endpointHostIn(running), ...vipsIn(running)].filter((vip) => vip && vip !== node.address);
     if (vips.length === 0) return;

@@ -499,6 +499,13 @@ describe("removal of nodes", () => {
     ]);
   });
 
+  it("warns if it cannot read the VIP of a control plane node that answers", async () => {
+    tools.answer("10.0.0.13", "get machineconfig v1alpha1 -o json", fails("timeout"));
+    tools.answer("10.0.0.13", "get addresses -o json", JSON.stringify({ spec: { address: "10.0.0.10/32" } }));
+    await removal().leave(leavingPlane);
+    assert.match(logged.join(), /^cannot hand over the VIP if solcp03 holds it, .*timeout/);
+  });
+
   it("keeps the cordon of a user if the drain fails", async () => {
     kubernetes(["solcp01", "solwk02"], { solwk02: { cordoned: true } });
     tools.answer("cluster", drain("solwk02"), fails("disruption budget"));
