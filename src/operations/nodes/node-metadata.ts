@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import pRetry from "p-retry";
 import type { NodePlan } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { joinTruncated } from "../../model/truncate-list.ts";
 import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { nodeMetadataPatch } from "../../talos/config/kubelet.ts";
@@ -105,7 +106,10 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       // `drift` previews with a refresh, and only warns about a node without a record.
       return due.flatMap(({ object }) => (recordOn(object) || !this.options.isRefreshed ? object.metadata.name : []));
     };
-    return (await whileAnswering(() => this.tools.use(describe).catch(() => undefined))) ?? [];
+    const due = await whileAnswering(() => observe(() => this.tools.use(describe)));
+    if (due?.isKnown === false)
+      this.options.log(`cannot check the taints and labels of nodes: ${due.reason}`, { reason: "postponed" });
+    return due?.isKnown ? due.value : [];
   }
 
   /**

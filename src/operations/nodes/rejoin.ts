@@ -10,8 +10,10 @@ import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../model/message.ts";
 import { shortName } from "../../model/node-names.ts";
+import { observe, optionalDetail } from "../../model/observation.ts";
 import { failureMessage } from "../../model/reports.ts";
 import { requireTools } from "../../util/required-tools.ts";
+import { stopSignal } from "../../util/run-tool.ts";
 import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import {
@@ -160,7 +162,8 @@ export class Rejoin extends Operation<RejoinOptions> {
   preview(): Promise<Absence[]> {
     const { cluster, created } = this.options;
     return new ClusterTools(cluster).use(async (tools) => {
-      const membership = await readMembership(cluster.nodes, tools).catch(() => undefined);
+      const seen = await observe(() => readMembership(cluster.nodes, tools));
+      const membership = seen.isKnown ? seen.value : undefined;
       this.seen = membership?.nodes ?? [];
       const idle = async (node: GateNode): Promise<Absence[]> =>
         (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
@@ -170,10 +173,17 @@ export class Rejoin extends Operation<RejoinOptions> {
         return Promise.all(lost.flat().map((absence) => withDisk(absence, tools)));
       }
       const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
-        const problem = await this.machineProblem(node, tools, { isPreview: true }).catch(() => undefined);
-        if (problem) return [{ node, remedy: "configure", problem }];
-        const remedy = await this.remedy(node, membership, tools, noWait).catch(() => undefined);
-        const absences = remedy ? [await withDisk({ node, remedy }, tools)] : await idle(node);
+        const problem = await observe(() => this.machineProblem(node, tools, { isPreview: true }));
+        if (problem.isKnown && problem.value) return [{ node, remedy: "configure", problem: problem.value }];
+        const remedy = await observe(() => this.remedy(node, membership, tools, noWait));
+        const failed = [problem, remedy].find((each) => !each.isKnown);
+        // The caller reports a preview that it has cancelled.
+        if (failed && !stopSignal()?.aborted) {
+          const text = `cannot check whether \`up\` must restore ${node.name}: ${failed.reason}`;
+          this.options.log(text, { effects: ["unknown"], nodes: [node.name], reason: "unchecked-nodes" });
+        }
+        const absences =
+          remedy.isKnown && remedy.value ? [await withDisk({ node, remedy: remedy.value }, tools)] : await idle(node);
         if (absences.length === 0) await this.reportBroken(node, membership, tools);
         return absences;
       });
@@ -490,5 +500,5 @@ export class Rejoin extends Operation<RejoinOptions> {
 async function withDisk(absence: Absence, tools: Tools): Promise<Absence> {
   const { node, remedy } = absence;
   const found = remedy === "configure" && (node.installDisk || node.system) && (await findMachine(node, tools));
-  return found ? { ...absence, ...(await inspectMachine(node, found.at, tools.talosctl).catch(() => ({}))) } : absence;
+  return found ? { ...absence, ...(await optionalDetail(inspectMachine(node, found.at, tools.talosctl))) } : absence;
 }

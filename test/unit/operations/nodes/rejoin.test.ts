@@ -172,6 +172,14 @@ describe("nodes outside their cluster", () => {
     assert.deepEqual(tools.calls(changes), []);
   });
 
+  it("warns in a preview if it cannot check a control plane node that is outside etcd", async () => {
+    const other: GateNode = { name: "solcp02", role: "controlplane", address: "10.0.0.12" };
+    machine(other.address, "running");
+    tools.answer(other.address, "service etcd", fails("timeout"));
+    assert.deepEqual(await rejoin({}, false, [plane, other]).preview(), []);
+    assert.match(logged.join(), /^cannot check whether `up` must restore solcp02: .*timeout/);
+  });
+
   it("cancels its calls after the preview", async () => {
     tools.answer(plane.address, "etcd members", noResponse);
     const started = performance.now();
