@@ -7,6 +7,7 @@
 import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { shortName } from "../../model/node-names.ts";
+import { observe } from "../../model/observation.ts";
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { etcdPartition } from "../../talos/nodes/system-partitions.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
@@ -27,9 +28,10 @@ export function learnerHint(node: string, cluster?: string): string {
 
 /** Like {@link learnerHint} for a first `up`, in which `replace` cannot run yet. Talos removes the old member when it joins. */
 export async function firstLearnerHint(node: NodeAddress, talosctl: Talosctl): Promise<string> {
-  const configuration = await talosctl.machineConfiguration(node).catch(() => "");
-  const label = etcdPartition(documentsOf(configuration)) === "ETCD" ? "ETCD" : "EPHEMERAL";
-  return withRule(node.name, `erase its ${label} partition with \`${wipeCommand(node, label)}\``);
+  const configuration = await observe(() => talosctl.machineConfiguration(node));
+  const label = configuration.isKnown ? etcdPartition(documentsOf(configuration.value)) : "EPHEMERAL";
+  const doubt = configuration.isKnown ? "" : " (use the label ETCD instead if etcd has its own partition)";
+  return withRule(node.name, `erase its ${label} partition with \`${wipeCommand(node, label)}\`${doubt}`);
 }
 
 function withRule(node: string, repair: string): string {

@@ -1,4 +1,6 @@
 /** The state of etcd for `status`, `report` and `doctor`. */
+
+import { observe } from "../../model/observation.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import type { EtcdMember } from "../clients/talosctl.ts";
@@ -21,14 +23,18 @@ export interface EtcdSummary {
 
 /** Reads the members' database sizes, and advice if they need any; undefined if no member answers. */
 export async function readEtcdSummary(cluster: RunningCluster): Promise<EtcdSummary | undefined> {
-  return new ClusterTools(cluster)
-    .use(async ({ talosctl }) => {
+  const seen = await observe(() =>
+    new ClusterTools(cluster).use(async ({ talosctl }) => {
       const state = await readEtcd(cluster, talosctl);
       const witness = state.members.find(({ votes }) => votes)?.node;
-      const listed = witness ? await talosctl.etcdMembers(witness).catch(() => []) : [];
-      return summarizeEtcd(state, listed, cluster.name);
-    })
-    .catch(() => undefined);
+      const listed = await observe(async () => (witness ? talosctl.etcdMembers(witness) : []));
+      const summary = summarizeEtcd(state, listed.isKnown ? listed.value : [], cluster.name);
+      if (listed.isKnown || !summary) return summary;
+      const problem = `cannot check whether etcd has a learner without a node: ${listed.reason}`;
+      return { advice: { problem, remedy: "run the command again" }, ...summary };
+    }),
+  );
+  return seen.isKnown ? seen.value : undefined;
 }
 
 /** @param listed the members according to a voting one, which also knows the learners that do not answer */

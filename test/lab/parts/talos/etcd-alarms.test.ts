@@ -48,6 +48,11 @@ describe("the space and the alarms of etcd", () => {
     return new Removal({ ...rig.options, cluster: others }).leave({ ...node, keepsRunning: false, isReplaced: true });
   }
 
+  it("reports that it cannot list the members, among which a learner can be", async () => {
+    rig.lab.world.faults.add({ provider: "talosctl", argument: "etcd members", kind: "error" });
+    assert.match((await summary()).advice?.problem ?? "", /^cannot check whether etcd has a learner without a node: /);
+  });
+
   it("warns before the quota, and defragments the leader last", async () => {
     fill(1.2e9, 3e8);
     assert.equal(await remedy(), "");

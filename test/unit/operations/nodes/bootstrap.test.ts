@@ -57,6 +57,8 @@ describe("bootstrap", () => {
     assert.equal(tools.calls(/etcd members/).length, 3);
     assert.match(reported.at(-1) ?? "", /^waiting for etcd, .*: solcp03 is still a learner$/);
     tools.answer("10.0.0.11", "etcd members", members(false, true));
+    await assert.rejects(bootstrap(request, "talosconfig-secret"), /use the label ETCD instead if etcd has its own/);
+    tools.answer("10.0.0.12", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
     await assert.rejects(bootstrap(request, "talosconfig-secret"), {
       message:
         "cluster sol is bootstrapped, but not all control plane nodes are voting etcd members after 15 seconds: " +
