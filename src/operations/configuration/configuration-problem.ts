@@ -1,4 +1,5 @@
 import { cli, needsRealCluster, settingsPlace } from "../../config/command-name.ts";
+import { observe } from "../../model/observation.ts";
 import { stackedVlanProblem } from "../../talos/config/checks/link-selectors.ts";
 import { systemMountProblem } from "../../talos/config/checks/system-mounts.ts";
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../talos/config/checks/volumes.ts";
@@ -48,8 +49,8 @@ export async function configurationProblem(
   if (own || !ranges) return own;
   // A node that was added together with other ranges can still get those of the cluster.
   const others = controlPlanesOf(nodes).filter(({ name }) => name !== node.name);
-  const answers = others.map((other) => talosctl.machineConfiguration(other, { timeoutSeconds: 10 }));
-  const known = (await Promise.allSettled(answers)).flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+  const answers = others.map((other) => observe(() => talosctl.machineConfiguration(other, { timeoutSeconds: 10 })));
+  const known = (await Promise.all(answers)).flatMap((each) => (each.isKnown ? each.value : []));
   return known.length > 0 && known.every((other) => !rangeProblem(other, next)) ? undefined : ranges;
 }
 

@@ -3,6 +3,7 @@
 import { minorOf } from "../../config/compatibility.ts";
 import type { PlannedChange } from "../../model/effects.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { tryUntil, type Unmet } from "../../util/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -40,7 +41,8 @@ export async function previewInstallation(
     const problem = await identityProblem(node, at, talosctl);
     return problem ? { problem } : node.isKept ? undefined : inspectMachine(node, at, talosctl);
   };
-  const found = await whileAnswering(() => new ClusterTools(cluster).use(inspect).catch(() => undefined));
+  const seen = await whileAnswering(() => observe(() => new ClusterTools(cluster).use(inspect)));
+  const found = seen?.isKnown && seen.value;
   if (!found)
     return {
       what: "its disk is not known yet; `up` waits for the machine, and only installs on an empty disk",

@@ -1,5 +1,6 @@
 /** Reads the size, the quota and the alarms of each member of etcd. */
 
+import { observe } from "../../model/observation.ts";
 import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { settingAt } from "../../talos/config/patches/stack-patches.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
@@ -29,8 +30,9 @@ export interface EtcdState {
 }
 
 /** Reads the status of a node's etcd member; undefined if it does not answer. */
-export function statusOf(node: NodeAddress, talosctl: Talosctl): Promise<EtcdStatus | undefined> {
-  return talosctl.etcdStatus(node).catch(() => undefined);
+export async function statusOf(node: NodeAddress, talosctl: Talosctl): Promise<EtcdStatus | undefined> {
+  const status = await observe(() => talosctl.etcdStatus(node));
+  return status.isKnown ? status.value : undefined;
 }
 
 export async function readEtcd(
@@ -40,8 +42,8 @@ export async function readEtcd(
   const controlPlanes = controlPlanesOf(nodes);
   const reading = controlPlanes.map(async (node): Promise<Member[]> => {
     const status = await statusOf(node, talosctl);
-    const running = status && (await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => ""));
-    return status && running ? [{ ...status, node, quotaBytes: quotaIn(running) }] : [];
+    const running = status && (await observe(() => talosctl.machineConfiguration(node, { timeoutSeconds: 10 })));
+    return status && running?.isKnown && running.value ? [{ ...status, node, quotaBytes: quotaIn(running.value) }] : [];
   });
   const all = (await Promise.all(reading)).flat();
   const silent = controlPlanes.filter((node) => !all.some((member) => member.node === node));

@@ -1,5 +1,6 @@
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe, optionalDetail } from "../../model/observation.ts";
 import { waitUntil } from "../../util/wait.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import { listType } from "../clients/kubectl.ts";
@@ -33,14 +34,10 @@ export async function cordonFor(
  * @returns the error of the work; also reports if the node is still cordoned
  */
 export async function uncordonAfter(error: unknown, name: string, kubectl: KubernetesNodes): Promise<unknown> {
-  try {
-    await kubectl.uncordon(name);
-    return error;
-  } catch {
-    return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`${cli("kubectl")} uncordon ${name}\``, {
-      cause: error,
-    });
-  }
+  if ((await observe(() => kubectl.uncordon(name))).isKnown) return error;
+  return new Error(`${messageOf(error)}; ${name} is still cordoned, run \`${cli("kubectl")} uncordon ${name}\``, {
+    cause: error,
+  });
 }
 
 /** @throws Error with the volumes that are still attached after the timeout */
@@ -52,9 +49,9 @@ export async function waitUntilDetached(
 ): Promise<void> {
   const left = await waitUntil(() => kubectl.attachedVolumes({ node, driver }), timeoutSeconds);
   if (left.length === 0) return;
-  const claims = await listType<ClaimObject>(kubectl.kubectl, "persistentvolumeclaims").catch(() => []);
+  const claims = await optionalDetail(listType<ClaimObject>(kubectl.kubectl, "persistentvolumeclaims"));
   const nameOf = (volume: string): string => {
-    const { metadata } = claims.find(({ spec }) => spec?.volumeName === volume) ?? {};
+    const { metadata } = claims?.find(({ spec }) => spec?.volumeName === volume) ?? {};
     return metadata ? `the volume of ${metadata.namespace}/${metadata.name}` : volume;
   };
   throw new Error(left.map((volume) => `${nameOf(volume)} is still attached to ${node}`).join(", "));

@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { cli } from "../../config/command-name.ts";
+import { observe } from "../../model/observation.ts";
 import { foldedDocumentsOf } from "../../talos/config/configuration-diff.ts";
 import { pause, tryUntil, type Unmet } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
@@ -63,12 +64,11 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
  * @param isOnly whether it is the only member. Any other running member can be unhealthy because it waits for its peers
  */
 async function isEtcdDown(node: GateNode, talosctl: Talosctl, isOnly = false): Promise<boolean> {
-  try {
+  const isDown = await observe(async () => {
     if (!isOnly) return !(await keepsRunning(node, talosctl));
     return (await talosctl.etcdService(node)) !== "Running" || !(await talosctl.service(node, "etcd")).isHealthy;
-  } catch {
-    return false;
-  }
+  });
+  return isDown.isKnown && isDown.value;
 }
 
 async function keepsRunning(node: GateNode, talosctl: Talosctl): Promise<boolean> {

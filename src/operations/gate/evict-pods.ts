@@ -5,6 +5,7 @@
  */
 
 import { rolloutSetting } from "../../config/rollout.ts";
+import { observe } from "../../model/observation.ts";
 import { ToolError } from "../../util/run-tool.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
@@ -37,7 +38,8 @@ export async function evictPods(node: string, api: KubernetesNodes, options: Dra
   const canDelete = ({ isOnlyCause, budgets }: Blockage) => isOnlyCause && budgets.every(isListed);
   const isExpected = overrideBudgets.length > 0 && (await blockingBudgets(api.kubectl, node)).some(isListed);
   // The second attempt reports other errors.
-  const early = isExpected ? await tryDrain(node, api, Math.min(releaseSeconds, timeout)).catch(() => {}) : undefined;
+  const first = isExpected ? await observe(() => tryDrain(node, api, Math.min(releaseSeconds, timeout))) : undefined;
+  const early = first?.isKnown ? first.value : undefined;
   const isFinal = early && canDelete(early) && early.budgets.every(({ isStrict }) => isStrict);
   const blockage = isFinal ? early : await tryDrain(node, api, timeout);
   if (!blockage) return;
@@ -66,8 +68,9 @@ async function tryDrain(node: string, api: KubernetesNodes, seconds: number): Pr
     const stderr = error.answer?.stderr ?? "";
     const failures = [...stderr.matchAll(/error when evicting pods\/"([^"]+)" -n "([^"]+)": /g)];
     const left = [...new Set(failures.map(([, name, namespace]) => `${namespace}/${name}`))];
-    const found = left.length > 0 ? await blockingBudgets(api.kubectl, node).catch(() => []) : [];
-    const budgets = found.filter((budget) => budget.pods.some((pod) => left.includes(pod)));
+    const found = left.length > 0 ? await observe(() => blockingBudgets(api.kubectl, node)) : undefined;
+    if (!found?.isKnown) throw error;
+    const budgets = found.value.filter((budget) => budget.pods.some((pod) => left.includes(pod)));
     if (budgets.length === 0) throw error;
     const pods = left.filter((pod) => budgets.some((budget) => budget.pods.includes(pod)));
     const isOnlyCause = pods.length === left.length && !stderr.includes("error when waiting for pod");

@@ -5,6 +5,7 @@
  * github.com/longhorn/longhorn-manager: controller/kubernetes_pdb_controller.go.
  */
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { BudgetObject, PodObject } from "../clients/objects.ts";
 import {
@@ -39,7 +40,8 @@ export class OperatorBudgets {
       const protection = `Ceph in ${pod.metadata.namespace} cannot lose another daemon (start those that are down, and wait until Ceph is healthy)`;
       return { isReleased: false, protection };
     }
-    return { isReleased: await this.isReleased(selected, pod).catch(() => false) };
+    const isReleased = await observe(() => this.isReleased(selected, pod));
+    return { isReleased: isReleased.isKnown && isReleased.value };
   }
 
   private async ofInstanceManager(pod: PodObject): Promise<BudgetOutlook> {

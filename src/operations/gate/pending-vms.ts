@@ -5,6 +5,7 @@
 
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { bestEffort, observe } from "../../model/observation.ts";
 import { pendingKeys, shutdownSeconds, type VmAddress, type VmControl } from "../../proxmox/vms/vm-control.ts";
 import { requireUnlocked } from "../../proxmox/vms/vm-lock.ts";
 import { pendingUuidProblem } from "../../proxmox/vms/vm-uuid.ts";
@@ -46,7 +47,8 @@ export async function findPendingVms(
       return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted, ...(danger && { danger }) }];
     },
   );
-  return (await Promise.all(found.map((each) => each.catch(() => [])))).flat();
+  const seen = await Promise.all(found.map((each) => observe(() => each)));
+  return seen.flatMap((each) => (each.isKnown ? each.value : []));
 }
 
 export function describePending({ node, keys, isRestarted, danger }: PendingVm, stack: string): string {
@@ -74,7 +76,7 @@ export async function restartVm(
   const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: NodeUpdate) => {
     await unlocked();
     // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
-    await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});
+    await bestEffort(preferPowerButton(address, talosctl, vms, vm.host));
     const located = await vms.locate(vm);
     if (!isHung) return vms.restart(located);
     // A reboot by Proxmox VE fails if the guest does not shut down.

@@ -9,6 +9,7 @@ import { settingsPlace, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { describeSetting } from "../../model/answers.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { settingAt } from "../../talos/config/patches/stack-patches.ts";
@@ -160,11 +161,9 @@ export class UplinkTrial {
    * Restores the previous configuration. If the node is unreachable, waits until Talos reverts the trial itself.
    * Returns the reasons if the restore is not confirmed.
    */
-  private undo(running: string): Promise<string[]> {
-    return this.apply(running, "no-reboot").then(
-      () => [],
-      () => this.waitForUndo(),
-    );
+  private async undo(running: string): Promise<string[]> {
+    const restored = await observe(() => this.apply(running, "no-reboot"));
+    return restored.isKnown ? [] : this.waitForUndo();
   }
 
   private waitForUndo(): Promise<string[]> {

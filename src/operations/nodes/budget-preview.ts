@@ -1,5 +1,6 @@
 import { rolloutSetting } from "../../config/rollout.ts";
 import { meaningOf } from "../../model/effects.ts";
+import { optionalDetail } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import {
@@ -18,10 +19,10 @@ export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | 
   /** @param drained names of nodes that `up` drains */
   async warn(drained: readonly string[]): Promise<void> {
     if (drained.length === 0) return;
-    // Previews often run without access to the cluster.
-    this.budgets ??= whileAnswering(() =>
-      this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl)),
-    ).catch(() => []);
+    // Previews often run without access to the cluster. They still show the drain, which obeys the budgets in `up`.
+    this.budgets ??= optionalDetail(
+      whileAnswering(() => this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl))),
+    );
     const found = ((await this.budgets) ?? []).filter(
       (budget) => !this.named.has(budget) && budget.nodes.some((node) => drained.includes(node)),
     );

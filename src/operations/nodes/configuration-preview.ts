@@ -9,6 +9,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { Canaries } from "../../model/canaries.ts";
 import type { PlannedChange } from "../../model/effects.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { changedPathsOf, mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -73,8 +74,9 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     const node = this.options.cluster.nodes.find((candidate) => candidate.name === name);
     if (!node) return undefined;
     if (!this.hasAnswer && this.failures > 1) return unknownChange("other nodes did not answer");
-    const installation = await this.describeInstallation(node).catch(() => undefined);
-    if (installation) return installation;
+    // If this fails, the node is treated as installed, and the comparison reports whether it answers.
+    const installation = await observe(() => this.describeInstallation(node));
+    if (installation.isKnown && installation.value) return installation.value;
     try {
       const changes = await this.compare(node);
       this.hasAnswer = true;

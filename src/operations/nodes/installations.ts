@@ -4,6 +4,8 @@
  * again, and the engine sees no change. Talos tries to pull its installer for 20 minutes.
  * Source: github.com/siderolabs/talos, v1.14.1: `Install` in internal/app/machined/pkg/runtime/v1alpha1.
  */
+
+import { optionalDetail } from "../../model/observation.ts";
 import { describeUnmet, type Unmet, waitUntil } from "../../util/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -113,7 +115,7 @@ export class Installations {
     logs.set(node.name, "");
     const onOutput = (text: string): void => void logs.set(node.name, logs.get(node.name) + text);
     const options = { signal, onOutput, timeoutSeconds: this.options.healthTimeoutSeconds };
-    this.tools.talosctl.tryCall(node, ["dmesg", "--follow"], options).catch(() => {});
+    void optionalDetail(this.tools.talosctl.tryCall(node, ["dmesg", "--follow"], options));
   }
 
   private async configure(node: GateNode, { at, status }: Machine): Promise<string> {

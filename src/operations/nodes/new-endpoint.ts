@@ -1,4 +1,5 @@
 import type { AddressPlan } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { tryUntil } from "../../util/wait.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
@@ -24,8 +25,10 @@ export class NewEndpoint extends Operation<EndpointOptions> {
         async (node) =>
           (await tools.talosctl.addresses(node)).includes(vip) && (await (await tools.kubectl()).ready(node.address)),
       );
-      const answers = await Promise.all(held.map((each) => each.catch(() => false)));
-      if (answers.includes(true)) await this.require(`${name} was not changed, because`, tools);
+      const answers = await Promise.all(held.map((each) => observe(() => each)));
+      // If no node is known to hold the VIP, the check is repeated before the next node, and after the rollout.
+      if (answers.some((each) => each.isKnown && each.value))
+        await this.require(`${name} was not changed, because`, tools);
     });
   }
 
@@ -41,7 +44,7 @@ export class NewEndpoint extends Operation<EndpointOptions> {
       (await kubectl()).kubectl("get", "--raw", "/readyz", "--server", endpoint, "--request-timeout=10s", ...flags);
     const reasons = await tryUntil(async () => {
       // A certificate only gets the new name with the configuration, but a proxy can route by that name.
-      await ask().catch(() => ask("--tls-server-name", "kubernetes"));
+      if (!(await observe(ask)).isKnown) await ask("--tls-server-name", "kubernetes");
     }, answerSeconds);
     this.hasAnswered = reasons.length === 0;
     if (this.hasAnswered) return;

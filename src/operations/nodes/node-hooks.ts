@@ -9,6 +9,7 @@ import { requireCredential } from "../../model/credentials.ts";
 import type { PlannedChange } from "../../model/effects.ts";
 import type { UpgradeTimes, Versions } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { once } from "../../model/once.ts";
 import { types } from "../../model/resource-types.ts";
@@ -233,9 +234,9 @@ export class NodeHooks {
     const running = options.cluster.nodes.filter(
       (node) => node.role === "controlplane" && !created.configurations.has(node.name),
     );
-    return new ClusterTools({ ...options.cluster, talosconfig: async () => talosconfig() })
-      .use(({ talosctl }) => vipHolder(running, endpoint, talosctl))
-      .catch(() => undefined);
+    const tools = new ClusterTools({ ...options.cluster, talosconfig: async () => talosconfig() });
+    const holder = await observe(() => tools.use(({ talosctl }) => vipHolder(running, endpoint, talosctl)));
+    return holder.isKnown ? holder.value : undefined;
   }
 
   /** Returns whether the nodes run the release. An `up --target` can skip the upgrade. */
@@ -248,6 +249,7 @@ export class NodeHooks {
   private step<T>(work: (operations: NodeOperations) => Promise<T>): Promise<T> {
     this.repairs.noteUpdate();
     const result = this.lock.step(async () => work(await this.operations()));
+    // biome-ignore lint/plugin: the caller gets the error from `result`
     result.catch(() => {
       this.hasFailed = true;
     });
@@ -331,7 +333,8 @@ export class NodeHooks {
       end: () => this.lock.end(),
       drainsForDisks: async (node) => {
         const { diskGate } = (await this.operations()).vms;
-        return whileAnswering(() => diskGate.mayDrain(node).catch(() => undefined));
+        const mayDrain = await whileAnswering(() => observe(() => diskGate.mayDrain(node)));
+        return mayDrain?.isKnown ? mayDrain.value : undefined;
       },
       pairProblem: async (node) => (await this.operations()).previews.pairProblem(node),
       machineOf,
@@ -496,8 +499,8 @@ export class NodeHooks {
     if (previews.isMissing(node)) return undefined;
     // If the cluster's secrets are recreated, their values are unknown before the update.
     const known = Promise.all([options.machineConfiguration(node), options.cluster.talosconfig()]);
-    const given = await Promise.race([known.catch(() => undefined), sleep(knownWithinMs, undefined, { ref: false })]);
-    if (!given) return unknownChange("its configuration depends on results of `up`");
+    const given = await Promise.race([observe(() => known), sleep(knownWithinMs, undefined, { ref: false })]);
+    if (!given?.isKnown) return unknownChange("its configuration depends on results of `up`");
     const change = await configurations.preview.describe(node);
     if (change?.impact !== "unknown") await previews.describeAlarm();
     return change;

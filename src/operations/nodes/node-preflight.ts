@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { type PlannedChange, verdictOfChange } from "../../model/effects.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { decided } from "../../model/guards.ts";
+import { observe } from "../../model/observation.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { allowed, type Verdict } from "../../model/verdict.ts";
@@ -27,11 +28,12 @@ export function addNodeGuards(
 ): void {
   if (!preflight) return;
   // A configuration waits for the build of its installer, and stays unknown if `--target` or a destroy skips that.
-  const texts = new Map([...configurations].map(([node, text]) => [node, requireKnown(text, node).catch(() => "")]));
+  const texts = new Map([...configurations].map(([node, text]) => [node, observe(() => requireKnown(text, node))]));
   preflight.needs(Promise.all(texts.values()));
   withPreflight(hooks.before, async ({ name }) => {
     const [next, stored] = [await texts.get(name), deployed.nodes.get(name)];
-    if (!next || stored?.isOff || sha256(next) === stored?.configurationHash) return allowed;
+    if (!next?.isKnown || !next.value || stored?.isOff || sha256(next.value) === stored?.configurationHash)
+      return allowed;
     const {
       created,
       configurations: { preview },

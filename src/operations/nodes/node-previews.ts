@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { PlannedUpgrade } from "../../model/effects.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { once } from "../../model/once.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
@@ -61,6 +62,8 @@ export class NodePreviews {
     const { cluster } = this.args.options;
     if (controlPlanesOf(clusterInState(this.args.deployed).nodes).length !== 2) return undefined;
     const ask = () => new ClusterTools(cluster).use(({ talosctl }) => pairProblem(cluster.nodes, node, talosctl));
-    return whileAnswering(() => ask().catch(() => undefined));
+    // Without an answer, the gate still refuses the reboot in `up`.
+    const problem = await whileAnswering(() => observe(ask));
+    return problem?.isKnown ? problem.value : undefined;
   };
 }

@@ -1,4 +1,5 @@
 import type { Deployed } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { clusterInState, withTalosctl } from "../observed/deployed-nodes.ts";
@@ -14,7 +15,12 @@ export async function askDeployed<T>(
   const nodes = clusterInState(deployed).nodes.filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return answers;
   const work = (talosctl: Talosctl) =>
-    Promise.allSettled(nodes.map(async (node) => answers.set(node.name, await ask(talosctl, node))));
+    Promise.all(
+      nodes.map(async (node) => {
+        const answer = await observe(() => ask(talosctl, node));
+        if (answer.isKnown) answers.set(node.name, answer.value);
+      }),
+    );
   await whileAnswering(() => withTalosctl(talos, deployed, work, []));
   return answers;
 }

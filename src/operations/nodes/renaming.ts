@@ -5,6 +5,7 @@
 
 import type { PlannedChange } from "../../model/effects.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
@@ -63,13 +64,13 @@ export class Renaming extends Operation<RenamingOptions> {
   ): Promise<{ next: string; problem?: string } | undefined> {
     const { node, former, cluster, removal } = this.options;
     const { talosctl } = tools;
-    const stage = await talosctl.stage(node).catch(() => undefined);
-    if (stage === "maintenance" || (stage === undefined && node.maintenanceAddress)) {
+    const stage = await observe(() => talosctl.stage(node));
+    if (stage.isKnown ? stage.value === "maintenance" : node.maintenanceAddress) {
       const problem = await oldMachineProblem({ ...node, name: former }, cluster, tools, isPreview);
       return problem ? { next: "", problem } : undefined;
     }
     const next = await this.options.machineConfiguration(node.name);
-    if (stage === undefined)
+    if (!stage.isKnown)
       throw new Error(`no machine answers at ${node.address}, the address of ${former}; start it, then run \`up\``);
     const running = await talosctl.machineConfiguration(node);
     if (nodeNameIn(running) === node.name) return undefined;

@@ -5,6 +5,7 @@
  */
 
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -47,13 +48,15 @@ export class RepairFirst extends Operation<RepairOptions> {
 
   private async repairAll(first: string, tools: Tools): Promise<void> {
     const { cluster, requireReady } = this.options;
-    const broken = await findBroken(cluster.nodes, tools).catch(() => undefined);
-    const repairs = (await Promise.all((broken ?? cluster.nodes).map((node) => this.repairOf(node, tools)))).flat();
+    const broken = await observe(() => findBroken(cluster.nodes, tools));
+    // Without Kubernetes, any node can be waiting for time synchronization.
+    const candidates = broken.isKnown ? broken.value : cluster.nodes;
+    const repairs = (await Promise.all(candidates.map((node) => this.repairOf(node, tools)))).flat();
     const left: Repair[] = [];
     for (const repair of repairs) if (!(await this.supplyTime(repair, tools))) left.push(repair);
     // Skip nodes whose versions change. The upgrade handles them: see upgrade/broken-first.ts.
     const due = left.filter(({ running, next }) => sameVersions(versionsIn(running), versionsIn(next)));
-    if (!broken || !requireReady || due.every(({ node }) => node.name === first)) return;
+    if (!broken.isKnown || !requireReady || due.every(({ node }) => node.name === first)) return;
     const changes = new NodeChanges(this.options);
     changes.gate.expectRepairs(due.map(({ node }) => node.name));
     for (const repair of due) await this.repair(repair, changes, tools);
@@ -63,9 +66,9 @@ export class RepairFirst extends Operation<RepairOptions> {
   private async repairOf(node: GateNode, tools: Tools): Promise<Repair[]> {
     if (this.options.spared?.has(node.name)) return [];
     const { talosctl } = tools;
-    const active = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => undefined);
-    if (active === undefined || node.nextAddress) return [];
-    const running = await new UplinkTrial(node, this.options, tools).afterEarlierTrial(active);
+    const active = await observe(() => talosctl.machineConfiguration(node, { timeoutSeconds: 10 }));
+    if (!active.isKnown || node.nextAddress) return [];
+    const running = await new UplinkTrial(node, this.options, tools).afterEarlierTrial(active.value);
     const next = await this.options.machineConfiguration(node.name);
     if (changedPathsOf(running, next).length === 0) return [];
     const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl).catch(messageOf);
@@ -111,10 +114,11 @@ export class RepairFirst extends Operation<RepairOptions> {
       await work();
     } catch (error) {
       const atBoot = "is undone when its machine restarts";
-      const state = await apply(node, running, "no-reboot", tools)
-        .then(() => (changesBootSettings(next, running, this.options.cluster.talos) ? atBoot : "was undone"))
-        .catch(() => apply(node, running, "staged", tools).then(() => atBoot))
-        .catch(() => "could not be undone");
+      const undo = async (mode: string) => (await observe(() => apply(node, running, mode, tools))).isKnown;
+      let state = "could not be undone";
+      if (await undo("no-reboot"))
+        state = changesBootSettings(next, running, this.options.cluster.talos) ? atBoot : "was undone";
+      else if (await undo("staged")) state = atBoot;
       throw new Error(`the change has not repaired ${node.name}, and ${state}: ${messageOf(error)}; ${offlineHint}`, {
         cause: error,
       });

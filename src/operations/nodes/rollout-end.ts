@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { unknown } from "../../model/verdict.ts";
@@ -283,7 +284,9 @@ export class RolloutEnd {
   }
 
   private async describeAbsent({ rejoin, options }: EndOperations): Promise<string[]> {
-    const found = await whileAnswering(async () => rejoin.preview().catch((): Absence[] => []));
+    const seen = await whileAnswering(() => observe(() => rejoin.preview()));
+    // Previews often run without the tools or without access to the nodes, so only a timeout causes a warning.
+    const found: Absence[] | undefined = seen && (seen.isKnown ? seen.value : []);
     const absent = found?.filter(({ node }) => !this.args.repairs.spared.has(node.name));
     if (!absent)
       options.log(uncheckedNodes, {

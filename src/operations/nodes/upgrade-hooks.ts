@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../model/canaries.ts";
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 import { decided } from "../../model/guards.ts";
+import { observe } from "../../model/observation.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { types } from "../../model/resource-types.ts";
 import { describeUpgradeInputs, type UpgradeInputs, upgradeInputs, upgradeName } from "../../model/upgrade-inputs.ts";
@@ -185,8 +186,10 @@ export class UpgradeHooks {
     const { configurations, deployed } = this.args;
     const changed = nodes.map(async (node) => {
       // The resource of the node reports why its configuration has failed.
-      const text = await knownValue(configurations.get(node) ?? pulumi.output("")).catch(() => undefined);
-      return text && sha256(text) !== deployed.nodes.get(node)?.configurationHash ? [node] : [];
+      const text = await observe(() => knownValue(configurations.get(node) ?? pulumi.output("")));
+      return text.isKnown && text.value && sha256(text.value) !== deployed.nodes.get(node)?.configurationHash
+        ? [node]
+        : [];
     });
     return (await Promise.all(changed)).flat();
   }

@@ -4,6 +4,7 @@
  */
 
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
@@ -49,9 +50,7 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
 }
 
 /** Returns whether `up` may have a cordon to end. @param kubeconfig path of the file */
-export function hasVolumeCordon(kubeconfig: KubeconfigPath): Promise<boolean> {
-  return new KubernetesNodes(quickKubectl(kubeconfig)).nodes().then(
-    (nodes) => nodes.some(({ awaitsVolumes }) => awaitsVolumes),
-    () => true,
-  );
+export async function hasVolumeCordon(kubeconfig: KubeconfigPath): Promise<boolean> {
+  const nodes = await observe(() => new KubernetesNodes(quickKubectl(kubeconfig)).nodes());
+  return !nodes.isKnown || nodes.value.some(({ awaitsVolumes }) => awaitsVolumes);
 }

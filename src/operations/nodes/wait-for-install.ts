@@ -1,5 +1,6 @@
 /** Waits until the nodes of a cluster are installed: control planes before the bootstrap, and all others after it. */
 import { RunError } from "@pulumi/pulumi";
+import { bestEffort } from "../../model/observation.ts";
 import { etcdState } from "../clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
@@ -31,7 +32,8 @@ export class Arrival extends Operation<ArrivalOptions> {
       const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
       // The provider can be about to send a changed configuration to a `maintenanceAddress`, which the machine would leave.
       const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
-      await Promise.allSettled(staying.map((node) => installations.follow({ node })));
+      // This only saves time: `afterBootstrap` follows these workers again, and reports their failures.
+      await Promise.all(staying.map((node) => bestEffort(installations.follow({ node }))));
       const controlPlanes = controlPlanesOf(cluster.nodes);
       await Promise.all(controlPlanes.map((node) => this.options.firstBoots?.requireIfCreated(node)));
       const unready = async (): Promise<Awaited[]> => {

@@ -9,6 +9,8 @@
  * Source: github.com/kubernetes/kubernetes, pkg/controller/daemon/update.go (`rollingUpdate`); github.com/siderolabs/talos,
  * v1.14.1: pkg/kubernetes/kubernetes.go (`NodeIPs`) and pkg/cluster/kubernetes/detect.go.
  */
+
+import { observe } from "../../model/observation.ts";
 import { tryUntil } from "../../util/wait.ts";
 import {
   ClusterTools,
@@ -45,15 +47,15 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
     const { cluster } = this.options;
     if (!cluster.offline || cluster.isNew) return;
     this.due ??= this.tools.use(async (tools) => dueNodes(cluster, await settledNodes(cluster, tools)));
-    const due = await this.due.catch(() => {
-      this.due = undefined;
-      return [];
-    });
-    if (due.length === 0) return;
+    const due = await observe(async () => this.due);
+    // The next call asks again.
+    if (!due.isKnown) this.due = undefined;
+    const nodes = (due.isKnown && due.value) || [];
+    if (nodes.length === 0) return;
     await beforeChange?.();
     this.done ??= this.tools.use(async ({ kubectl }) => {
       const api = await kubectl();
-      for (const node of due) {
+      for (const node of nodes) {
         await api.markOffline(node);
         if (node.silence) await this.hide(node.name, api.kubectl);
       }
@@ -97,8 +99,8 @@ async function deleteBoundPods(node: string, kubectl: Kubectl): Promise<string[]
 
 /** Returns the offline nodes whose kubelets run, and would undo {@link SetAside}. Empty if Kubernetes is down. */
 export async function reportingNodes(cluster: RunningCluster, isPreview: boolean): Promise<string[]> {
-  const reading = new ClusterTools(cluster).use((tools) => settledNodes(cluster, tools, isPreview));
-  return reportingIn(cluster, await reading.catch(() => [])).map(({ name }) => name);
+  const seen = await observe(() => new ClusterTools(cluster).use((tools) => settledNodes(cluster, tools, isPreview)));
+  return seen.isKnown ? reportingIn(cluster, seen.value).map(({ name }) => name) : [];
 }
 
 /** Reads the nodes once Kubernetes has noticed offline machines that have just failed. A preview does not wait. */

@@ -6,6 +6,7 @@
 
 import pRetry from "p-retry";
 import { messageOf } from "../../model/message.ts";
+import { errorBehind, type Observation, observe } from "../../model/observation.ts";
 import { stopSignal } from "../../util/run-tool.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
@@ -32,14 +33,16 @@ export async function requireUntainted(tools: Tools): Promise<void> {
 async function removeFromNodes({ kubectl }: Tools): Promise<void> {
   const api = await kubectl();
   const changed = (await api.objects()).flatMap((node) => withoutTaint(node) ?? []);
-  const results: PromiseSettledResult<void>[] = [];
+  const results: Observation<void>[] = [];
   for (let done = 0; done < changed.length; done += writesAtOnce) {
     results.push(
-      ...(await Promise.allSettled(changed.slice(done, done + writesAtOnce).map((node) => api.saveTaints(node)))),
+      ...(await Promise.all(
+        changed.slice(done, done + writesAtOnce).map((node) => observe(() => api.saveTaints(node))),
+      )),
     );
   }
-  const failure = results.find((result) => result.status === "rejected");
-  if (failure) throw failure.reason;
+  const failure = results.find((result) => !result.isKnown);
+  if (failure) throw errorBehind(failure);
 }
 
 /** Returns undefined if the node needs no change. */

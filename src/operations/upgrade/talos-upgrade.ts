@@ -13,6 +13,7 @@
 import { cli } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import { failuresOf, messageOf } from "../../model/message.ts";
+import { awaitedLater, bestEffort } from "../../model/observation.ts";
 import { requireWithin } from "../../util/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
@@ -67,7 +68,8 @@ export class TalosUpgrade {
       const ahead = (waves[index + 1] ?? []).filter(({ node, kind }) => node.role === "worker" && booted.has(kind));
       const failures = await this.upgradeWave(wave, ahead).catch((error: unknown) => [messageOf(error)]);
       if (failures.length === 0) continue;
-      await Promise.allSettled(this.writes.values());
+      // Writes in progress must end first, so that the error lists all nodes with a new system on their disk.
+      await Promise.all(this.writes.values().map(bestEffort));
       const waiting = [...this.waiting].map((name) => `${name} starts the new system at its next reboot`);
       throw new Error([...failures, ...waiting].join("; "));
     }
@@ -81,7 +83,7 @@ export class TalosUpgrade {
     const failures = await failuresOf(wave.map((node) => this.write(node)));
     if (failures.length > 0) return failures;
     // A failure stops the upgrade when it is this node's turn.
-    for (const node of ahead) this.write(node).catch(() => {});
+    for (const node of ahead) awaitedLater(this.write(node));
     return failuresOf(wave.map((node) => this.upgradeNode(node)));
   }
 

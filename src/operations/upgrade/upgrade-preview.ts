@@ -2,6 +2,7 @@
 
 import type { PlannedUpgrade } from "../../model/effects.ts";
 import type { UpgradeTimes } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { legacyMaskFlag } from "../../talos/config/node-masks.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
@@ -67,10 +68,14 @@ async function describeManifests(options: UpgradePreviewOptions): Promise<string
 /** Describes the APIs in use that the new Kubernetes version removes, according to the API servers that answer. */
 async function describeRemoved(options: UpgradePreviewOptions, tools: Tools): Promise<string> {
   const servers = controlPlanesOf(existingNodes(options));
-  const api = await tools.kubectl().catch(() => undefined);
-  const metrics = await Promise.all(servers.map(({ address }) => api?.metrics(address).catch(() => undefined)));
-  const silent = servers.filter((_, index) => metrics[index] === undefined).map(({ name }) => name);
-  const apis = removedApis(metrics.join("\n"), options.release.kubernetes);
+  const metrics = await Promise.all(
+    servers.map(({ address }) => observe(async () => (await tools.kubectl()).metrics(address))),
+  );
+  const silent = servers.filter((_, index) => !metrics[index]?.isKnown).map(({ name }) => name);
+  const apis = removedApis(
+    metrics.map((each) => (each.isKnown ? each.value : "")).join("\n"),
+    options.release.kubernetes,
+  );
   const found =
     apis.length > 0
       ? `removes APIs that clients have used since the API server started; update the clients first: ${apis.join(", ")}`

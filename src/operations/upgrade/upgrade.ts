@@ -9,6 +9,7 @@ import { describeSetting } from "../../model/answers.ts";
 import type { PlannedUpgrade } from "../../model/effects.ts";
 import type { UpgradeTimes } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe, optionalDetail } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { tryUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
@@ -56,8 +57,8 @@ export class Upgrade extends Operation<UpgradeOptions> {
     requireAllNodes(found);
     await requireOwnMachines(found, tools);
     const steps = stepsOf(found);
-    const broken = await findBroken(existingNodes(this.options), tools).catch(() => undefined);
-    const withoutApi = broken ? [] : await findWithoutApi(this.options, tools);
+    const broken = await observe(() => findBroken(existingNodes(this.options), tools));
+    const withoutApi = broken.isKnown ? [] : await findWithoutApi(this.options, tools);
     const stopped = kubernetesRepairIn(found, withoutApi);
     if (stopped && found.waves.length === 0 && !this.hasChanged) {
       this.hasChanged = true;
@@ -75,7 +76,8 @@ export class Upgrade extends Operation<UpgradeOptions> {
 
     for (const loss of lossesOf(found, this.options)) this.options.warn(`the upgrade removes ${loss}`);
     // Leaving nodes are drained first, and nothing would replace their pods during a handover.
-    await this.pullInstallers(found, steps[0] === "talos" && broken?.length === 0 && leaving.length === 0, tools);
+    const isNext = steps[0] === "talos" && broken.isKnown && broken.value.length === 0 && leaving.length === 0;
+    await this.pullInstallers(found, isNext, tools);
     await this.saveSnapshot(found, tools);
     await removeNodes();
 
@@ -86,7 +88,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     for (const step of steps) {
       const startedMs = performance.now();
       const count = await (step === "talos"
-        ? this.upgradeTalos(found, broken ?? [], tools)
+        ? this.upgradeTalos(found, broken.isKnown ? broken.value : [], tools)
         : this.upgradeKubernetes(found, tools));
       if (count > 0) times[step] = Math.ceil((performance.now() - startedMs) / 1000 / count);
     }
@@ -104,7 +106,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
       .catch(async (error: unknown) => {
         throw new Error(
           `the upgrade of cluster ${cluster.name} to release ${release.name} has stopped: ${messageOf(error)}; ` +
-            `${this.hasChanged ? await this.describeProgress().catch(() => "") : ""}the next \`up\` continues it`,
+            `${this.hasChanged ? ((await optionalDetail(this.describeProgress())) ?? "") : ""}the next \`up\` continues it`,
         );
       });
     return this.started;

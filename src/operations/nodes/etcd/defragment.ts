@@ -1,5 +1,6 @@
 /** Returns the unused space in etcd's databases. A member answers no request while it is defragmented. */
 import { hintedStack } from "../../../config/hint-context.ts";
+import { bestEffort } from "../../../model/observation.ts";
 import { requireWithin } from "../../../util/wait.ts";
 import { Operation, type Tools } from "../../clients/cluster-tools.ts";
 import { adviceFor, adviceText, largerQuotaHint } from "../../etcd/advice.ts";
@@ -80,7 +81,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     }
     progress?.(`defragmenting etcd on ${node.name}`);
     // This only shortens the pause, and fails if Talos chooses a member that is down.
-    if (isLeader && state.members.length > 1) await talosctl.call(node, ["etcd", "forfeit-leadership"]).catch(() => {});
+    if (isLeader && state.members.length > 1) await bestEffort(talosctl.call(node, ["etcd", "forfeit-leadership"]));
     await talosctl.call(node, ["etcd", "defrag"], { timeoutSeconds: defragmentSeconds });
     let sizeBytes = 0;
     await requireWithin(healthTimeoutSeconds, async () => {

@@ -1,5 +1,6 @@
 /** Tells control plane nodes that have lost their data from those that only do not answer. */
 import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
+import { observe } from "../../../model/observation.ts";
 import { etcdState } from "../../clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../../clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../../clients/cluster-tools.ts";
@@ -27,8 +28,8 @@ export async function hasLostEtcd(facts: ClusterFacts, deployed: Deployed): Prom
   const isLost = async ({ name }: GateNode): Promise<boolean> => {
     const node = planned.find((each) => each.name === name);
     if (!node || machines.has(name)) return node !== undefined;
-    const data = await new ClusterTools(cluster).use((tools) => dataOf(node, tools)).catch(() => undefined);
-    return data === "unconfigured" || data === "empty";
+    const data = await observe(() => new ClusterTools(cluster).use((tools) => dataOf(node, tools)));
+    return data.isKnown && (data.value === "unconfigured" || data.value === "empty");
   };
   const lost = await Promise.all(controlPlanesOf(cluster.nodes).map(isLost));
   return lost.length > 0 && lost.every(Boolean);

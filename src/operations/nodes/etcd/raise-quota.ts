@@ -6,6 +6,7 @@
 
 import { meaningOf } from "../../../model/effects.ts";
 import { messageOf } from "../../../model/message.ts";
+import { bestEffort } from "../../../model/observation.ts";
 import { refused } from "../../../model/verdict.ts";
 import { whileAnswering } from "../../../util/idle-timeout.ts";
 import { requireWithin, type Unmet } from "../../../util/wait.ts";
@@ -89,8 +90,8 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       const stableText = `\`up\` first ${reboots}disarms the alarm`;
       log(`${alarm.problem}; ${stableText}`, { effects: ["reboot"], nodes, stableText });
     };
-    // Previews often run without access to the nodes.
-    if (!cluster.isNew) this.previewed ??= whileAnswering(() => this.tools.use(describe)).catch(() => {});
+    // Previews often run without access to the nodes, and `up` checks for an alarm again.
+    if (!cluster.isNew) this.previewed ??= bestEffort(whileAnswering(() => this.tools.use(describe)));
     await this.previewed;
   }
 

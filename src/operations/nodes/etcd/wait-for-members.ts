@@ -1,4 +1,6 @@
 /** Waits for control planes that join a running cluster. Until they vote, etcd tolerates fewer failures than planned. */
+
+import { observe } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../clients/cluster-nodes.ts";
 import type { OperationOptions } from "../../clients/cluster-tools.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../../clients/talosctl.ts";
@@ -22,8 +24,8 @@ export async function waitForJoining(
   const voters = planned.filter((node) => members.some((member) => isMemberOn(member, node) && !member.learner));
   const joining: NodeAddress[] = [];
   for (const node of planned.filter((each) => !voters.includes(each))) {
-    const stage = await talosctl.stage(node).catch(() => undefined);
-    if (isInstalling(node.name) || (stage !== undefined && stage !== "maintenance")) joining.push(node);
+    const stage = await observe(() => talosctl.stage(node));
+    if (isInstalling(node.name) || (stage.isKnown && stage.value !== "maintenance")) joining.push(node);
   }
   if (joining.length === 0) return;
   // etcd accepts no new member while another one is away, and the engine removes nodes after the program has ended.

@@ -2,6 +2,7 @@
 
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import type { VmAddress } from "../../../proxmox/vms/vm-control.ts";
 import { isBootImage, noImage, VmDrives } from "../../../proxmox/vms/vm-drive.ts";
@@ -32,18 +33,20 @@ export class BootImages extends Operation<BootImagesOptions> {
   /** Returns the VMs that have installed Talos, but still have a boot image. Skips those that cannot be asked. */
   async findNeedless(): Promise<NodeVm[]> {
     const vms = await this.ownVms();
-    const files = await Promise.all(vms.map((vm) => this.drives.read(vm).catch(() => undefined)));
-    const loaded = vms.filter((_, index) => isBootImage(files[index]));
+    const files = await Promise.all(vms.map((vm) => observe(() => this.drives.read(vm))));
+    const loaded = vms.filter((_, index) => files[index]?.isKnown && isBootImage(files[index].value));
     if (loaded.length === 0) return [];
-    const installed = this.tools.use(async ({ talosctl }) => {
-      const found = this.options.cluster.nodes.map(async (node) => {
-        const vm = loaded.find((each) => each.node === node.name);
-        const status = vm && (await talosctl.machineStatus(node).catch(() => undefined));
-        return vm && installedStages.includes(status?.stage ?? "") ? [vm] : [];
-      });
-      return (await Promise.all(found)).flat();
-    });
-    return installed.catch(() => []);
+    const installed = await observe(() =>
+      this.tools.use(async ({ talosctl }) => {
+        const found = this.options.cluster.nodes.map(async (node) => {
+          const vm = loaded.find((each) => each.node === node.name);
+          const status = vm && (await observe(() => talosctl.machineStatus(node)));
+          return vm && status?.isKnown && installedStages.includes(status.value.stage) ? [vm] : [];
+        });
+        return (await Promise.all(found)).flat();
+      }),
+    );
+    return installed.isKnown ? installed.value : [];
   }
 
   /** Only warns about a failure, for example during a backup, because the node works. */
@@ -63,12 +66,14 @@ export class BootImages extends Operation<BootImagesOptions> {
    */
   async findIdle(node: string, seconds: number): Promise<NodeVm | undefined> {
     const vm = (await this.ownVms()).find((each) => each.node === node);
-    const file = vm && (await this.drives.read(vm).catch(() => undefined));
+    const file = vm && (await observe(() => this.drives.read(vm)));
     // An interrupted run can have inserted the image. Another one is a system that an administrator has started.
-    if (!vm || !(file === noImage || isBootImage(file))) return undefined;
+    if (!vm || !file?.isKnown || !(file.value === noImage || isBootImage(file.value))) return undefined;
     const samples: (number | undefined)[] = [];
     const idle = await waitUntil(async () => {
-      const activity = await this.drives.activity(vm).catch(() => undefined);
+      const seen = await observe(() => this.drives.activity(vm));
+      // A failed request ends the wait, and the VM does not count as idle.
+      const activity = seen.isKnown ? seen.value : undefined;
       if (!Number.isNaN(activity)) samples.push(activity);
       return samples.every((each) => each !== undefined && each === samples[0]) ? ["idle"] : [];
     }, seconds);

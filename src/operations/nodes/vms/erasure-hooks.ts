@@ -5,6 +5,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { hasStatus } from "../../../model/request-error.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { proxmoxFailedWith } from "../../../proxmox/errors.ts";
@@ -37,10 +38,8 @@ export function withErasureMarks(
   const warnUnmarked = (node: string, reason: string): void => warn(describeUnmarked(node, reason));
   const mark = async (node: string, keepsDisks: Erasure["keepsDisks"]): Promise<void> => {
     // A saved plan does not know the configuration yet. Without it, a folder in `/var/mnt` can be a share.
-    const erasure = await configurationOf(node).then(
-      (configuration) => erasureOf(keepsDisks, configuration),
-      () => erasureOf("unknown", ""),
-    );
+    const configuration = await observe(() => configurationOf(node));
+    const erasure = configuration.isKnown ? erasureOf(keepsDisks, configuration.value) : erasureOf("unknown", "");
     const cluster = clusterInState(deployed, name);
     const nodes = cluster.nodes.filter((each) => each.name !== node);
     if (!nodes.some(({ role }) => role === "controlplane"))

@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../../model/facts.ts";
 import { textsOf } from "../../../model/findings.ts";
 import { decided } from "../../../model/guards.ts";
-import { type Observation, observe } from "../../../model/observation.ts";
+import { bestEffort, type Observation, observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chainOf } from "../../../model/urn.ts";
 import { enforce, refusedIf } from "../../../model/verdict.ts";
@@ -90,7 +90,7 @@ export class OwnVms implements NewVms {
   async recordsAtEnd(): Promise<VmRecords | string | undefined> {
     if (this.vms.length === 0 && !this.deployed.vmRecords?.revision) return undefined;
     // The deletion guard stores nothing after a failure.
-    await whenRegistered(this.vms).catch(() => {});
+    await bestEffort(whenRegistered(this.vms));
     return afterUp(this.deployed.vmRecords && recordsAfterSuccess(this.deployed.vmRecords, this.stored));
   }
 
@@ -155,7 +155,8 @@ export class OwnVms implements NewVms {
     const verdicts = owned.map((vm) => stepVerdict(vm, types.vm, "deleted"));
     const rules = (this.deployed.resources?.() ?? []).filter(({ type }) => type === types.haRule);
     // The hook of a rule that cannot be read refuses its deletion.
-    const ofRules = await Promise.all(rules.map((each) => this.ruleProblem(each).catch(() => undefined)));
+    const seen = await Promise.all(rules.map((each) => observe(() => this.ruleProblem(each))));
+    const ofRules = seen.map((each) => each.isKnown && each.value);
     const ofVms = verdicts.map((each) => (each.kind === "refused" ? each.text : undefined));
     const ofVolumes = owned.map((vm) => this.volumeProblem(vm, storedVm(this.deployed, vm.claim.name)));
     return [...ofVms, ...(await Promise.all(ofVolumes)), ...ofRules].filter(Boolean).join("\n") || undefined;

@@ -1,5 +1,6 @@
 /** Hooks of all VMs of a stack: they wait for their storages, and name the volumes that a deletion has left. */
 import * as pulumi from "@pulumi/pulumi";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { blockingVolume, freeingHint, undeletedVolumes } from "../../../proxmox/leftover-volumes.ts";
@@ -37,8 +38,9 @@ export function registerStorageHooks(
     queue.leave(urn);
     const vm = addressOf(oldOutputs);
     // The VM is deleted in any case, and a later creation names the volume that blocks it.
-    const left = await undeletedVolumes(api, vm).catch(() => []);
-    if (left.length > 0) warn(`Proxmox VE could not delete all volumes of ${name}; ${freeingHint(left, vm.host)}`);
+    const left = await observe(() => undeletedVolumes(api, vm));
+    if (left.isKnown && left.value.length > 0)
+      warn(`Proxmox VE could not delete all volumes of ${name}; ${freeingHint(left.value, vm.host)}`);
   });
   const failed = new pulumi.ErrorHook("storage-failed", ({ urn, name, newInputs, errors }) => {
     queue.leave(urn);

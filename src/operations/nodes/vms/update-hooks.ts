@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutThisStack } from "../../../config/hint-context.ts";
 import { decided } from "../../../model/guards.ts";
+import { observe } from "../../../model/observation.ts";
 import type { ObservedNode } from "../../../model/observed.ts";
 import { allowed, enforce, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import type { VmRecord } from "../../../model/vm-record.ts";
@@ -234,7 +235,9 @@ async function driveFor(node: string, old: VmValues, next: VmValues, { drives, b
   const vm = addressOf(old);
   if (isEmptied(old) && next.started !== false) return { vm, needed: bootImageOn(vm.host) };
   if (old.nodeName === next.nodeName) return undefined;
-  const found = await drives.read(vm).catch(() => undefined);
+  // If the drive cannot be read, it is left alone, and the checks use the image in the state.
+  const drive = await observe(() => drives.read(vm));
+  const found = drive.isKnown ? drive.value : undefined;
   const isNeedless = isBootImage(found) && deployedNode(node)?.address !== undefined;
   return { vm, found, needed: isNeedless ? noImage : undefined };
 }
