@@ -1,3 +1,4 @@
+/** Checks whether a running node can safely get a changed machine configuration. */
 import { cli, needsRealCluster, settingsPlace } from "../../config/command-name.ts";
 import { observe } from "../../model/observation.ts";
 import { stackedVlanProblem } from "../../talos/config/checks/link-selectors.ts";

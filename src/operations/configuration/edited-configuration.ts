@@ -42,7 +42,7 @@ export function editedConfiguration(text: string, edit: (main: Document, find: F
   return documents.map((document) => goText(document)).join("");
 }
 
-/** Returns the changes of the text in their order. Those that it cannot express are missing. */
+/** Returns the text edits that turn `before` into `after`, in order. Omits changes that it cannot express. */
 function splicesOf(text: string, node: ParsedNode | null, before: unknown, after: unknown): Splice[] {
   if (!node || isDeepStrictEqual(before, after)) return [];
   const [start, end] = node.range;

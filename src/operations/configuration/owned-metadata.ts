@@ -166,7 +166,7 @@ function parseLabel(text: string): [key: string, value: string] {
   return [key, value];
 }
 
-/** Any client can have changed an annotation. */
+/** Parses an annotation as JSON. Returns undefined if it is invalid, because any client can change it. */
 function parsed<T>(text: unknown): T | undefined {
   try {
     return JSON.parse(String(text)) ?? undefined;

@@ -15,7 +15,7 @@ export interface Place {
   keys: readonly string[];
 }
 
-/** Records of a node, for its running configuration and for its next one. */
+/** Digests of a node's printable values, for its running configuration and for its next one. */
 export interface PublicValues {
   before: string;
   after: string;

@@ -1,6 +1,7 @@
 /**
- * Marks a node that starts with the Talos of its former life. Talos copies the mark to the node in Kubernetes, so a later
- * run finds it after an interruption or an etcd restore. The planned configuration, which follows the upgrade, ends it.
+ * Annotates a reused machine that boots the Talos version that was already on its disk. Talos copies the mark to the
+ * node in Kubernetes, so a later run finds it after an interruption or an etcd restore. The planned configuration,
+ * which is applied after the upgrade, removes the annotation.
  */
 import { parseDocuments } from "../../talos/config/configuration-diff.ts";
 import { nodeKind } from "../../talos/config/forms/sections.ts";

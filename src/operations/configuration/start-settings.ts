@@ -59,7 +59,7 @@ function systemSettingsOf(documents: Documents): unknown[] {
     environmentOf(documents),
     ofKind(documents, "SecurityProfileConfig").some(({ workloadIsolation }) => workloadIsolation === true),
     ofKind(documents, "CPUPartitionConfig"),
-    // Talos reads the authorities again, but containerd loads them once, like every Go program.
+    // Talos reloads the trusted CAs, but containerd loads them once, like every Go program.
     new Set(ofKind(documents, "TrustedRootsConfig").map(({ certificates }) => certificates)),
   ];
 }

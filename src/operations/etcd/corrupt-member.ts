@@ -12,7 +12,8 @@ import { alarmIn } from "./alarms.ts";
 import { corruptIds, readEtcd } from "./members.ts";
 
 /**
- * Runs before a node leaves a cluster with an alarm. Its drain needs writes, so its member goes first.
+ * Runs before a node leaves a cluster with an alarm. A drain needs writes to etcd, so the corrupt member is removed
+ * first.
  * @param options with the remaining nodes
  * @throws AlarmError unless this node is the only corrupt member, and the others have a quorum
  */

@@ -12,7 +12,7 @@ import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { etcdPartition } from "../../talos/nodes/system-partitions.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
-/** A member that has never started has no name. */
+/** Returns whether a member belongs to a node. A member that has never started has an address, but no name. */
 export function isMemberOn({ hostname, address }: EtcdMember, node: NodeAddress): boolean {
   return hostname === shortName(node.name) || address === node.address;
 }

@@ -22,7 +22,7 @@ import { evictPods } from "./evict-pods.ts";
 const driver = "csi.proxmox.sinextra.dev";
 
 interface DiskGateOptions extends Omit<OperationOptions, "machineConfiguration" | "requireReady"> {
-  /** Restores absent nodes first. Later, it would uncordon a node whose disks are changing. */
+  /** Restores absent nodes. It must run first, because it would otherwise uncordon a node whose disks are changing. */
   rejoin: (change: "machines") => Promise<void>;
 }
 

@@ -1,3 +1,4 @@
+/** Cordons and uncordons a node around its drain, and waits until its volumes are detached. */
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { observe, optionalDetail } from "../../model/observation.ts";

@@ -1,5 +1,5 @@
 /**
- * Decides what happens between the moment at which the cluster tolerates a node's change, and that change. Pure
+ * Plans the steps that prepare a node's change once the cluster can tolerate it, such as the drain. Pure
  * functions: `gate.ts` observes and acts.
  */
 
@@ -48,7 +48,7 @@ export function planEntry({ node, update, hasTrial, planned, requireReady, seen 
   if (checksLeaders && !isSilent(seen)) steps.push({ action: "hand-over-leaders" });
   if (hasTrial) steps.push({ action: "try-settings" });
   if (update.reboot) steps.push({ action: "drain" });
-  // Both take up to minutes, in which another node can fail.
+  // The handover and the trial can take minutes, in which another node can fail.
   else if (checksLeaders || hasTrial) steps.push({ action: "check-again" });
   return { steps, checksLeaders };
 }
@@ -63,7 +63,7 @@ export function isHung(
   return isSilent(seen) || (!hasTalosAnswered && !isReady);
 }
 
-/** Returns whether Kubernetes can neither move pods nor elect leaders. */
+/** Returns whether the Kubernetes API is down, so that it can neither move pods nor elect leaders. */
 export function isSilent(seen: Entry["seen"]): boolean {
   return seen?.length === 0;
 }

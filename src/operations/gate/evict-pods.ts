@@ -78,7 +78,7 @@ async function tryDrain(node: string, api: KubernetesNodes, seconds: number): Pr
   }
 }
 
-/** kubectl's last line only contains the timeout, and not its cause. */
+/** Returns an error that names the blocking budgets, because kubectl's last line only reports the timeout. */
 function refusal(node: string, { error, pods, budgets }: Blockage, options: DrainOptions): ToolError {
   const kept = budgets.filter(({ name }) => !isOverridden(name, options.overrideBudgets));
   if (kept.length === 0) return error;

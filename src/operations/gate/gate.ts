@@ -188,7 +188,7 @@ export class Gate extends Operation<GateOptions> {
    */
   async finishReboots(beforeRepair: () => Promise<void>): Promise<void> {
     const seen = await observe(() => this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()));
-    // The marks stay, so the next run finishes the reboots.
+    // The nodes keep their annotations, so the next run finishes the reboots.
     if (!seen.isKnown) return;
     for (const node of owingReboot(this.options.cluster.nodes, seen.value)) {
       await beforeRepair();

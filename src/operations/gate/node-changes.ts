@@ -217,7 +217,10 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     return { running, next, trial, isUpgrade };
   }
 
-  /** An interrupted run can leave a new VM outside the cluster. It cannot become healthy before its configuration follows. */
+  /**
+   * Returns whether an interrupted run has left a new VM in maintenance mode. Such a node cannot become healthy before
+   * it gets its configuration.
+   */
   private async awaitsConfiguration(node: GateNode, tools: Tools): Promise<boolean> {
     const { unconfigured, cluster, progress, healthTimeoutSeconds } = this.options;
     if (cluster.isNew || !unconfigured?.has(node.name)) return false;
@@ -230,7 +233,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     return stage === "maintenance";
   }
 
-  /** The installation of the machine has failed, and the change can be the remedy. */
+  /** Checks a machine that gets another configuration after a failed installation, which the change may fix. */
   private async beforeSecondInstall(node: GateNode): Promise<void> {
     const problem = await this.tools.use((tools) => movedProblem(node, tools));
     refuseIf(node.name, problem && `${problem}, then run \`up\` again`);
@@ -264,7 +267,10 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     return { reboot: reboot || owesReboot, owesReboot, cordoned: false, changesLeaders: changesLeaders(running, next) };
   }
 
-  /** The control planes of a new cluster can be in the middle of their installation, and not answer. */
+  /**
+   * Returns whether there is no etcd cluster yet. The control plane nodes of a new cluster may still be installing
+   * Talos, and not answer.
+   */
   private async isEmpty(etcd: EtcdHealth[], { talosctl }: Tools): Promise<boolean> {
     if (etcd.some(({ healthy }) => healthy)) return false;
     return this.options.cluster.isNew || this.tools.notBootstrapped(talosctl);

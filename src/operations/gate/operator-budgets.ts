@@ -22,7 +22,7 @@ interface NodeObject {
   status?: Conditions;
 }
 
-/** Shares its requests between the budgets of one observation. */
+/** Predicts whether an operator releases a disruption budget during a drain. An instance caches its requests. */
 export class OperatorBudgets {
   private readonly kubectl: Kubectl;
   private nodes?: Promise<NodeObject[]>;

@@ -18,9 +18,12 @@ type GateException = "etcd-is-down" | "etcd-is-full" | "etcd-was-restored" | "no
 type Permission = { update: NodeUpdate; skipsGate?: never } | { skipsGate: GateException; update?: never };
 
 interface RebootChanges {
-  /** It only becomes active with the boot, so the next run repeats an interrupted step. @default unchanged */
+  /**
+   * Configuration to stage. It only becomes active with the boot, so the next run repeats an interrupted step.
+   * @default unchanged
+   */
   configuration?: string;
-  /** Address in that configuration, which the object `node` gets too. @default unchanged */
+  /** The node's address in the staged configuration. `node.address` is set to it. @default unchanged */
   address?: string;
   /** Extends the wait if it is longer than {@link bootSeconds}. @default 0 */
   healthTimeoutSeconds?: number;

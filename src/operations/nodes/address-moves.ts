@@ -112,7 +112,10 @@ export class AddressMoves extends Operation<MoveOptions> {
   }
 }
 
-/** A member is healthy as soon as it reaches the others. They must also reach it before the next one moves. */
+/**
+ * Returns a reason while etcd still has a member's old peer address. A member is healthy as soon as it reaches its
+ * peers, but they must also reach it before the next node moves.
+ */
 async function peerReasons(node: GateNode, { talosctl }: Tools): Promise<string[]> {
   const [members, own] = await Promise.all([talosctl.etcdMembers(node), talosctl.addresses(node)]);
   return members

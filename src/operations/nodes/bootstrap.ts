@@ -167,7 +167,7 @@ export async function waitForVoters(
   );
 }
 
-/** Returns the repair for the learner, behind which all other new members wait; undefined if there is none. */
+/** Returns the hint that repairs etcd's learner, which blocks all other new members; undefined if there is none. */
 async function learnerRepair(
   members: EtcdMember[],
   controlPlanes: NodeAddress[],

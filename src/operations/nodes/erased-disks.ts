@@ -1,4 +1,4 @@
-/** A feature's steps when a run gives a node empty disks. */
+/** Calls the steps that features run when a node gets empty disks, such as marking the PVCs that lose data. */
 import { featureParts } from "../../features.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { Erasure } from "../observed/storage/erased-claims.ts";

@@ -25,7 +25,7 @@ export interface InstallationOptions
   beforeInstall?: (at: NodeAddress) => Promise<void>;
 }
 
-/** A node that has not arrived yet. */
+/** A node that is not installed yet, or has not joined yet. */
 export interface Awaited {
   node: GateNode;
   /** What it lacks, if it is not being installed. Undefined if only an installation is awaited. */
@@ -33,7 +33,7 @@ export interface Awaited {
 }
 
 interface Attempt {
-  /** The boot in which the machine has got its configuration from here. @default it has not got one */
+  /** The boot time of the machine when this run sent its configuration. @default it has not got one */
   configuredIn?: string;
   obstacles?: string[];
 }
@@ -79,7 +79,7 @@ export class Installations {
   async follow({ node, reason }: Awaited): Promise<Unmet[]> {
     const attempt = this.attempts.get(node.name) ?? {};
     const found = await findMachine(node, this.tools);
-    // It is silent again while it installs Talos.
+    // A machine stops answering while it installs Talos, which must not be mistaken for a hung first boot.
     if (found) this.options.firstBoots?.exempt(node.name);
     if (found?.status.stage === "maintenance") return [`${node.name}: ${await this.configure(node, found)}`];
     const isInstalling = found?.status.stage === "installing";
@@ -108,7 +108,10 @@ export class Installations {
     ];
   }
 
-  /** After a failed installer, Talos stops its API and reboots, so a poll would miss the error. */
+  /**
+   * Streams a node's kernel log. After a failed installation, Talos stops its API and reboots, so a poll would miss the
+   * error.
+   */
   private recordLog(node: GateNode): void {
     const { logs, waiting: signal } = this;
     if (!signal || logs.has(node.name)) return;

@@ -1,6 +1,6 @@
 /**
- * Empties a bare-metal node for `replace`; `Rejoin` installs it afterwards. Each step follows from what the machines report,
- * so the same command continues after an interruption.
+ * Resets a bare-metal node to maintenance mode for `replace`; `Rejoin` installs it afterwards. Each step follows from
+ * what the machines report, so the same command continues after an interruption.
  * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/cmd/talos/reset.go (without `--reboot`, a machine shuts down).
  */
 
@@ -122,7 +122,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     const problem =
       (await this.diskProblem(node, (await findWaiting(node, tools))?.at, tools)) ??
       (isSame ? await this.versionProblem(node, tools) : undefined);
-    // Its hint erases the disk without any check.
+    // The problem's hint tells the user to erase the disk, which skips all checks, so check for data loss first.
     if (problem && !cluster.isNew) await removal.refuseLoss(leaving, tools);
     this.refuse(problem);
     beforeStep(`removing ${node.name} from its cluster`);

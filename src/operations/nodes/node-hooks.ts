@@ -1,3 +1,4 @@
+/** Connects the operations on a cluster's nodes to Pulumi's resource hooks. */
 import { AsyncResource } from "node:async_hooks";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -245,7 +246,7 @@ export class NodeHooks {
     return !texts.includes(undefined) && (await this.operations()).isUpgraded();
   }
 
-  /** Runs a part of a hook that only an update calls. */
+  /** Runs a hook's work as a step of the rollout, and notes that the run is an update. */
   private step<T>(work: (operations: NodeOperations) => Promise<T>): Promise<T> {
     this.repairs.noteUpdate();
     const result = this.lock.step(async () => work(await this.operations()));
@@ -292,7 +293,7 @@ export class NodeHooks {
     return { ...hooks, beforeCreate: [hook, ...beforeCreate], beforeUpdate: [hook, ...beforeUpdate] };
   }
 
-  /** Waits for a VM before the provider does, which would not say why it is silent. */
+  /** Waits for a new VM to boot before the provider connects, because the provider's timeout names no cause. */
   private withFirstBoot(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
     if (this.isPreview) return hooks;
     const booted = resourceHook(`${this.name}-booted`, ({ name }) =>
@@ -305,7 +306,9 @@ export class NodeHooks {
     return { ...hooks, beforeCreate: [...(hooks.beforeCreate ?? []), booted] };
   }
 
-  /** `up` only needs the resource for repairs if it runs no {@link step} before them. */
+  /**
+   * Shows the repairs resource in a preview. `up` only needs that resource if no {@link step} runs before the repairs.
+   */
   private async announceRepairs(): Promise<void> {
     const { facts, resourceOf, deployed } = this.args;
     await whenRegistered(facts.nodes.flatMap(({ name }) => resourceOf(name) ?? []));
@@ -416,7 +419,10 @@ export class NodeHooks {
     };
   }
 
-  /** Helm waits for DaemonSets, and can run before any node changes. */
+  /**
+   * Isolates offline nodes before any Helm release changes. Helm waits for DaemonSets, and can run before any node
+   * changes.
+   */
   private setAsideBeforeCharts(): void {
     const hook = resourceHook(`${this.name}-set-aside`, async () => (await this.operations()).end.setAside.run());
     pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {

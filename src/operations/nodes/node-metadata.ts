@@ -1,6 +1,7 @@
 /**
- * Sets and removes the taints and labels that a worker must not change itself. An edit first marks the node, and the end
- * of the rollout follows the configuration that the node then runs. So any later `up` finishes an interrupted edit.
+ * Sets and removes the taints and labels that a worker must not change itself. An edit first annotates the node. The
+ * end of the rollout then applies the taints and labels of the configuration that the node runs. So any later `up`
+ * finishes an interrupted edit.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -96,7 +97,10 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     }
   }
 
-  /** Reports in a preview the nodes that {@link finish} changes without an edit. Returns those of unfinished work. */
+  /**
+   * Reports in a preview the nodes that {@link finish} changes without an edit. Returns the nodes for which an earlier
+   * run has left work unfinished.
+   */
   async describeDue(seen: readonly KubernetesNode[]): Promise<string[]> {
     const nodes = this.candidates(seen).filter(({ name }) => seen.some((node) => node.name === name));
     if (nodes.length === 0) return [];
@@ -138,7 +142,10 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     });
   }
 
-  /** Selects nodes without a request. A node without a record has no restricted labels. */
+  /**
+   * Selects the nodes whose taints or labels may have to change, without sending a request. A node without a record has
+   * no restricted labels.
+   */
   private candidates(seen: readonly KubernetesNode[]): GateNode[] {
     const { cluster, planned, isRefreshed } = this.options;
     return cluster.nodes.filter(({ name }) => {

@@ -1,4 +1,4 @@
-/** Creates the operations of one run on the nodes of a cluster, and gives each the others that it needs. */
+/** Creates the operations of one run on the nodes of a cluster, and passes each operation its dependencies. */
 
 import * as pulumi from "@pulumi/pulumi";
 import type { Canaries } from "../../model/canaries.ts";
@@ -156,7 +156,7 @@ export function createOperations(args: NodeOperationsArgs): NodeOperations {
     previews,
     configurations: {
       ...{ isUpgrade, firstBoots, changes, removal, preview, newEndpoint: repairs.newEndpoint },
-      // It leaves out the nodes whose versions change.
+      // `RepairFirst` needs no upgrade step, because it skips the nodes whose versions change.
       repairFirst: new RepairFirst({ ...changeOptions, upgrade: gateOnly.upgrade, spared: args.spared }),
       moves: new AddressMoves({ ...options, deployed, gate, changes, rejoin, spared: args.spared }),
       renaming: (node) => renamingOf(node, args, { ...options, gate, removal }),
@@ -196,7 +196,7 @@ function createFirstBoots(
     vms: new VmControl(proxmox),
     vmOf: (name) => {
       const { vm } = facts.nodes.find((node) => node.name === name) ?? {};
-      // High availability can have moved it.
+      // Proxmox VE's HA manager may have moved the VM to another host.
       return vm && { vmId: vm.vmId, host: deployed.nodes.get(name)?.host ?? vm.host };
     },
   });

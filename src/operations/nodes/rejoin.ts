@@ -231,7 +231,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       await this.options.beforeRepair([node.name]);
       // The node can be absent because of another run.
       await this.options.lock.hold();
-      // The lock can take a minute, in which the node can have arrived.
+      // Acquiring the lock can take a minute, in which the node may have joined.
       if (remedy === "reboot" && !(await this.remedy(node, membership, tools, noWait))) continue;
       log(describeAbsence({ node, remedy }, cluster.name));
       try {
@@ -298,7 +298,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     if (text || isMissing) this.reported.add(name);
   }
 
-  /** No node can have left a new cluster. Its kubelets have waited for the API server, and can take minutes to try again. */
+  /**
+   * Returns how to restore a node. Nodes of a new cluster are never rebooted: they cannot have left it, and their
+   * kubelets can take minutes to retry the API server.
+   */
   private async remedy(node: GateNode, membership: Membership, tools: Tools, timeouts: Timeouts) {
     const { cluster, created } = this.options;
     const remedy = await remedyFor(node, membership, created, tools, timeouts);
@@ -469,7 +472,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     await install(node, at, configuration, tools, () => this.markLostVolumes(node, at, configuration, tools, false));
   }
 
-  /** A control plane that Kubernetes does not know can still be a member of etcd. */
+  /**
+   * Reboots a node so that it rejoins. Checks the quorum first if the node is still an etcd member, which a control
+   * plane node can be even if Kubernetes doesn't list it.
+   */
   private async reboot(node: GateNode, { members }: Membership, tools: Tools): Promise<void> {
     const { cluster, healthTimeoutSeconds, progress } = this.options;
     if (members.some(({ hostname }) => hostname === shortName(node.name))) {

@@ -53,7 +53,7 @@ export class Removal extends Operation<RemovalOptions> {
   private readonly memberRemovals = new MemberRemovals(this.options);
   /** Control plane node whose removal has begun in this run and has not ended. */
   private unfinished?: string;
-  /** Request in progress, which the previews of all nodes share. */
+  /** The pending read of the cluster's volumes, which the previews of all nodes share. */
   private previewed?: Promise<Observation<VolumeCopies>>;
 
   /**
@@ -175,7 +175,7 @@ export class Removal extends Operation<RemovalOptions> {
   async verdict(name: string): Promise<Verdict> {
     const { cluster, leaving, joining = [] } = this.options;
     if (this.isPlanned(name)) return allowed;
-    // All planned control planes can be new.
+    // Use the stored credentials, because all planned control plane nodes can be new.
     this.previewed ??= observe(() =>
       new ClusterTools(cluster).use((tools) => copiesIn(this.options, withStoredAccess(tools, cluster))),
     );

@@ -32,7 +32,7 @@ export class Renaming extends Operation<RenamingOptions> {
     // Previews often run without access to the nodes.
     if (typeof found === "string") return { what, impact: "reboot", detail: `; not checked, because ${found}` };
     if (!found?.problem) return found && { what, impact: "reboot" };
-    // `up` waits until the old machine's signs of life have expired.
+    // The refusal can be provisional, because `up` waits until the old kubelet stops reporting.
     const refusal = {
       error: this.notRenamed(found.problem),
       ...(found.next === "" && { isProvisional: true as const }),

@@ -31,7 +31,10 @@ export function sparedNodes(selection: Selection, urns: readonly string[]): Set<
   return new Set([...Map.groupBy(parts, nameOf)].flatMap(([node, own]) => (isSpared(own) ? node : [])));
 }
 
-/** Tells updates from other runs. The resource for that only exists in clusters that have needed it. */
+/**
+ * Distinguishes an update from a destroy or a refresh, with a marker resource whose hooks only run in an update. The
+ * resource only exists in clusters that have needed a repair.
+ */
 export class Repairs {
   /** Nodes that Pulumi's flags leave out. */
   readonly spared: ReadonlySet<string>;
@@ -68,7 +71,7 @@ export class Repairs {
     this.isUpdate = true;
   }
 
-  /** Runs `work`, which can call {@link requireUpdate}. Keeps the resource unchanged otherwise. */
+  /** Runs `work`. The marker resource only changes if `work` calls {@link requireUpdate}. */
   async during<T>(work: () => Promise<T>): Promise<T> {
     if (this.last !== undefined) this.resource ??= this.register();
     try {

@@ -49,7 +49,7 @@ interface RolloutEndArgs extends Pick<MachineContext, "facts"> {
   resourceOf: (node: string) => pulumi.Resource | undefined;
 }
 
-/** The operations that each finish one kind of work. */
+/** The operations that run at the end of a rollout. */
 export interface EndOperations {
   options: OperationOptions;
   created: Created;
@@ -69,9 +69,9 @@ export interface EndOperations {
 
 /** Nodes that `up` will act on although none of their resources changes. */
 export interface PlannedRepairs {
-  /** They must join again or restart. @default none */
+  /** Nodes that must rejoin the cluster or restart. @default none */
   absent?: string[];
-  /** They keep running, and only their settings in Proxmox VE or Kubernetes change. @default none */
+  /** Nodes that keep running, while only their settings in Proxmox VE or Kubernetes change. @default none */
   pending?: string[];
 }
 
@@ -144,7 +144,10 @@ export class RolloutEnd {
     await gate.finishReboots(() => this.args.repairs.requireUpdate());
   }
 
-  /** The engine cannot remove a node whose first configuration has arrived without an answer. */
+  /**
+   * Warns about removed nodes that the state lacks, because the response to their first configuration was lost. The
+   * engine cannot remove them.
+   */
   private reportForgotten({ rejoin, options: { log } }: EndOperations): void {
     const { facts, deployed } = this.args;
     for (const name of deployed.unrecordedNodes ?? []) {
@@ -220,7 +223,10 @@ export class RolloutEnd {
     return pending.flatMap(({ node, isRestarted }) => (isRestarted ? node : []));
   }
 
-  /** Enforces the rule that was suspended for a move, and returns its nodes. A preview only reports them. */
+  /**
+   * Enables the HA anti-affinity rule that was suspended for a migration, and returns its nodes. A preview only reports
+   * them.
+   */
   private async finishMoves({ options }: EndOperations): Promise<string[]> {
     const { name, nodes } = this.args.facts;
     const [rule, members] = [new ApartRule(this.args.proxmox.of(haHost(nodes)), name), keptApart(nodes)];

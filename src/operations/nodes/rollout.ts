@@ -1,3 +1,4 @@
+/** Decides the order in which a rollout changes the nodes of a cluster. */
 import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { holderLast } from "../health/vip.ts";
 

@@ -137,7 +137,10 @@ export class UpgradeHooks {
     enforce(this.verdictOn({ isStarted, skipped: this.unreached([]) }));
   }
 
-  /** Judges targets before the engine reaches one. With their dependents, it is not certain that the upgrade starts. */
+  /**
+   * Checks `--target` before the engine changes a resource. With `--target-dependents`, it is not certain that the
+   * upgrade starts, so the check comes later.
+   */
   async verdictOnTargets(): Promise<Verdict> {
     return this.selection.withDependents ? allowed : this.verdictOnSelection();
   }
@@ -181,7 +184,10 @@ export class UpgradeHooks {
     return decided("partial-upgrade", refusedIf(partialUpgradeProblem(this.args.facts.name, parts)));
   }
 
-  /** A configuration stays unknown until its installer is built, and the engine does not change its node before that. */
+  /**
+   * Returns the nodes whose configuration changes. A configuration stays unknown until its installer is built, and the
+   * engine does not change its node before that.
+   */
   private async withNewConfiguration(nodes: string[]): Promise<string[]> {
     const { configurations, deployed } = this.args;
     const changed = nodes.map(async (node) => {

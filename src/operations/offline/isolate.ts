@@ -2,7 +2,8 @@
  * Keeps Kubernetes from using or waiting for offline nodes. Their objects stay, because storage drivers release the
  * volumes of a deleted node, and its kubelet would register it again without a cordon.
  *
- * A node whose kubelet is silent also loses what makes other programs wait for it. The kubelet restores all of it:
+ * If a node's kubelet has stopped reporting, the following are removed too, because other programs would wait for the
+ * node. The kubelet restores them when it returns:
  * - The label of its operating system, which DaemonSets select that tolerate an unreachable node.
  * - The pods of DaemonSets. Even a terminating one uses up `maxUnavailable`, and so stops a rolling update and Helm.
  * - Its addresses and mirror pods, from which `talosctl upgrade-k8s` takes the nodes and their lowest version.
@@ -79,7 +80,10 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
   }
 }
 
-/** Deletes the pods that no other node takes over, and returns their owners. Others can still use their volumes. */
+/**
+ * Deletes a node's DaemonSet pods and mirror pods, and returns their owners. Other pods stay, because they may still be
+ * using their volumes.
+ */
 async function deleteBoundPods(node: string, kubectl: Kubectl): Promise<string[]> {
   const pods = await listObjects<PodObject>(
     kubectl,

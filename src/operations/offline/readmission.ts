@@ -42,7 +42,10 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
     }
   }
 
-  /** A repair can bring back an older disk than the state describes, and `up --target` can skip the node. */
+  /**
+   * Checks a returning node's system, and applies its configuration if it differs. A repair can bring back an older
+   * disk than the state describes, and `up --target` can skip the node.
+   */
   private async complete(node: GateNode, tools: Tools): Promise<void> {
     const running = await readRunning(node, tools.talosctl);
     const expected = this.options.systems?.nodes.get(node.name);

@@ -156,7 +156,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
   ): Promise<{ seen: readonly KubernetesNode[]; joined: GateNode[] }> {
     const { cluster, isUnfinished } = this.options;
     const isNew = (node: GateNode) => canBeReused(node) && (node.keepsOtherSystem || isUnfinished?.(node));
-    // Without any node, Kubernetes has not answered.
+    // An empty `earlier` means that Kubernetes has not answered.
     const asksAgain = cluster.nodes.some((node) => node.keepsOtherSystem || (earlier.length > 0 && isNew(node)));
     const seen = asksAgain ? await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()) : earlier;
     const listed = cluster.nodes.filter(({ name }) => seen.some((each) => each.name === name));
@@ -199,7 +199,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
   ): string | undefined {
     const { systems, stack } = this.options;
     const replace = `run ${stackFileCommand(`replace ${stack} ${node.name}`)}`;
-    // A rollback also takes back the member's log, and no upgrade repairs that.
+    // A VM rollback also rewinds the etcd member's Raft log, and no upgrade repairs that.
     if (lacksEtcd) return `its etcd is not healthy; if it stays so, ${replace}`;
     const wasOffline = seen.some(({ name, beforeOffline }) => beforeOffline && name === node.name);
     if (!isOneUpgrade(running, expected, wasOffline && node.role === "worker"))

@@ -1,5 +1,6 @@
 /**
- * Limits what a system that the firmware cannot boot takes down: the first machine of each kind boots it alone.
+ * Upgrades the first machine of each hardware kind alone, so that a system that its firmware cannot boot only takes
+ * down one node.
  * Nothing is stored, so a resumed upgrade, and the one after its canaries, start with a single machine again.
  */
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";

@@ -40,7 +40,10 @@ export function partialUpgradeProblem(cluster: string, { isStarted, skipped }: U
   );
 }
 
-/** Returns the parts of an upgrade that a selection contains. A dependency that is not certain counts against it. */
+/**
+ * Returns the parts of an upgrade that a selection contains. If it is uncertain whether a part is selected as a
+ * dependent, the part counts as skipped.
+ */
 export function selectedParts(
   { targets, excludes, withDependents }: Selection,
   { urn, isChanged, cluster, nodes, leaving = [], stored }: PendingUpgrade,

@@ -32,7 +32,7 @@ export interface UpgradeNode {
   canReturn: boolean;
   /** Its state in Kubernetes, including a system that an earlier run has written. @default unknown */
   seen?: KubernetesNode;
-  /** The same for machines that boot the next system in the same way. @default one kind for all nodes */
+  /** A key that is equal for machines that boot the next system in the same way. @default one kind for all nodes */
   kind?: string;
 }
 
@@ -41,7 +41,7 @@ export interface Survey {
   to: Versions;
   /** Nodes that answer. */
   nodes: UpgradeNode[];
-  /** One for each node that does not. */
+  /** A message for each node that does not answer. */
   problems: string[];
   /** Why it is unknown which nodes have another system for their next boot. @default it is known */
   unknownWrites?: string;
@@ -113,7 +113,7 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
   const seen = listed.isKnown ? listed.value : [];
   const nodes = answering.map((each) => ({ ...each, seen: seen.find(({ name }) => name === each.node.name) }));
   const outdated: UpgradeNode[] = nodes.filter((each) => reused.includes(each.node.name) || needsSystem(each));
-  // Control plane nodes always go alone.
+  // The kinds only matter for workers, because control plane nodes are always upgraded one at a time.
   if (outdated.length > 1 && outdated.some(({ node }) => node.role === "worker")) {
     const installers = outdated.map(({ node, next }) => ({ node, installer: next.installer }));
     const kinds = await readKinds(installers, tools.talosctl);

@@ -155,7 +155,10 @@ export class TalosUpgrade {
   }
 }
 
-/** The boot loader counts no attempts. Talos itself returns to the previous system, if it gets as far as its disks. */
+/**
+ * Returns the hint for a node that doesn't boot. The boot loader doesn't count failed boots, and Talos only rolls back
+ * if it gets as far as its disks.
+ */
 function notBooting(node: string): string {
   return (
     `the upgrade boots ${node} through its firmware, as after a power cut, so check its console and its boot order; ` +

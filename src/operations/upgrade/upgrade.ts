@@ -70,7 +70,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
       requireSameMinor(found, withoutApi);
     }
     await refuseUnsignedSystems(found, tools);
-    // An interrupted run can have left a node waiting for it.
+    // An interrupted run may have left a node whose boot waits for an extension's file.
     for (const { node } of found.nodes) await supplyExtensionFile(node, await machineConfiguration(node.name), tools);
     if (found.waves.length === 0 && this.hasKubernetes(found)) return this.requireReadyCanaries(found, tools);
 
@@ -124,7 +124,10 @@ export class Upgrade extends Operation<UpgradeOptions> {
     return this.tools.use((tools) => planUpgrade(this.options, tools));
   }
 
-  /** No other node follows a canary, so no gate would notice one that an earlier run has left broken. */
+  /**
+   * Waits until the canaries are ready. No node is upgraded after them, so no gate would notice a canary that an
+   * earlier run has left broken.
+   */
   private async requireReadyCanaries({ nodes }: Survey, { kubectl, talosctl }: Tools): Promise<void> {
     const { cluster, canaries, requireReady, healthTimeoutSeconds, progress } = this.options;
     if (!canaries || !requireReady) return;
@@ -209,7 +212,10 @@ export class Upgrade extends Operation<UpgradeOptions> {
   }
 }
 
-/** With nodes to upgrade, the gate waits for Kubernetes. Without any, a reverted upgrade would count as undone. */
+/**
+ * Fails if it is unknown whether a node has another system on its disk for the next boot. If there are nodes to
+ * upgrade, the gate waits for Kubernetes. Otherwise, a reverted upgrade would wrongly count as undone.
+ */
 function requireKnownWrites({ unknownWrites, waves }: Survey): void {
   if (unknownWrites === undefined || waves.length > 0) return;
   throw new Error(
@@ -218,7 +224,10 @@ function requireKnownWrites({ unknownWrites, waves }: Survey): void {
   );
 }
 
-/** The same check of the plan skips a bare-metal machine that did not answer then. */
+/**
+ * Refuses an unsigned system for a Secure Boot machine. The plan has the same check, but skips bare-metal machines that
+ * do not answer.
+ */
 async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Promise<void> {
   for (const { node, next } of waves.flat()) {
     const isUnsigned = next.schematic !== undefined && !next.installer.includes("-secureboot/");
@@ -230,7 +239,7 @@ async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Pr
   }
 }
 
-/** The answers of another machine would show a node as upgraded, or as due. */
+/** Checks each node's identity, because another machine at its address would report the wrong versions. */
 async function requireOwnMachines({ nodes }: Survey, tools: Tools): Promise<void> {
   const all = nodes.map(({ node }) => node);
   for (const answer of (await observeEach(all, (node) => tools.talosctl.requireOwnMachine(node))).values())

@@ -1,4 +1,7 @@
-/** Returns the unused space in etcd's databases. A member answers no request while it is defragmented. */
+/**
+ * Defragments etcd's members one at a time, to free the unused space in their databases. A member answers no request
+ * while it is defragmented.
+ */
 import { hintedStack } from "../../../config/hint-context.ts";
 import { bestEffort } from "../../../model/observation.ts";
 import { requireWithin } from "../../../util/wait.ts";
@@ -67,7 +70,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     throw new Error(`cannot defragment cluster ${name}: ${reason}`);
   }
 
-  /** Returns the new size. */
+  /** Defragments one member, and returns the new size of its database in bytes. */
   private async defragment({ node, isLeader }: Member, state: EtcdState, tools: Tools): Promise<number> {
     const { healthTimeoutSeconds, progress } = this.options;
     const { talosctl } = tools;

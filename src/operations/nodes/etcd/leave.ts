@@ -11,7 +11,7 @@ import type { OperationOptions } from "../../clients/cluster-tools.ts";
 import { type NodeAddress, problemOf, type Talosctl } from "../../clients/talosctl.ts";
 import { endpointHostIn, vipsIn } from "../../health/vip.ts";
 
-/** Time for which a former member keeps its place in the election for the VIP. */
+/** Time for which a former member remains a candidate in the VIP election, until its lease expires. */
 const leaseSeconds = 60;
 const handOverSeconds = 60;
 
@@ -81,7 +81,7 @@ export class MemberRemovals {
     if (vips.length === 0) return;
     const holdsVip = async () => (await talosctl.addresses(node)).some((address) => vips.includes(address));
     if (!(await holdsVip())) return;
-    // The previous node can be the next in the election.
+    // The node that left before this one could win the VIP election until its lease expires.
     const left = leaseSeconds - (performance.now() - this.lastLeftMs) / 1000;
     if (left > 0) await pause(left);
     await talosctl.call(node, ["service", "kubelet", "restart"]);

@@ -1,4 +1,4 @@
-/** Tells control plane nodes that have lost their data from those that only do not answer. */
+/** Distinguishes control plane nodes that have lost their etcd data from nodes that are only unreachable. */
 import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
 import { observe } from "../../../model/observation.ts";
 import { etcdState } from "../../clients/bootstrap-state.ts";

@@ -59,7 +59,7 @@ export async function copiesIn({ cluster }: DataOptions, { kubectl }: Tools): Pr
   return readVolumeCopies((await kubectl()).kubectl, offlineNames(cluster));
 }
 
-/** Waits like a reboot before a node is replaced, and returns the replicas that have not recovered. */
+/** Waits for replicas to recover before a node is replaced, as before a reboot. Returns those that have not. */
 export async function waitForReplicas(name: string, options: DataOptions, { kubectl }: Tools): Promise<string[]> {
   const { requireReady, cluster, healthTimeoutSeconds, progress } = options;
   if (!requireReady || cluster.isNew) return [];

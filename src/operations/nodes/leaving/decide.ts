@@ -11,7 +11,10 @@ import { type Member, reasonsAgainstLeaving } from "../../health/quorum.ts";
 
 /** Observations that are only made if the decision asks for them. */
 export interface FurtherFacts {
-  /** As the first healthy control plane node lists them. The others are left out unless the leaving node has one. */
+  /**
+   * etcd's members, as the first healthy control plane node lists them. `others` is empty unless the leaving node is a
+   * member.
+   */
   members: { own?: EtcdMember; others: Member[] };
   /** State of etcd on the leaving node. `not-ready` includes that it does not answer. */
   ownEtcd: "has-cluster" | "empty" | "not-ready";
@@ -38,9 +41,9 @@ export type EtcdDecision =
   /** There is no cluster that the node could leave: it was never bootstrapped, or has lost all control plane nodes. */
   | { kind: "no-cluster" }
   | { kind: "wait"; reasons: string[] }
-  /** No wait ends an alarm. */
+  /** etcd has an alarm, which waiting doesn't clear. */
   | { kind: "alarm"; reason: string }
-  /** Decide again with this fact. */
+  /** The caller must observe the fact in `next`, and then decide again. */
   | { kind: "observe"; next: "members"; witness: GateNode }
   | { kind: "observe"; next: "ownEtcd" | "areOthersEmpty" };
 
@@ -60,7 +63,7 @@ export function mayLeaveEtcd(facts: EtcdFacts): EtcdDecision {
   return reasons.length > 0 ? { kind: "wait", reasons } : { kind: "go", witness, member };
 }
 
-/** Only the proof that no node has any data of etcd lets the removal through. */
+/** Decides if no remaining member is healthy. The removal is only allowed if no node has any etcd data. */
 function withoutWitness({ remaining, ownEtcd, areOthersEmpty }: EtcdFacts): EtcdDecision {
   const wait: EtcdDecision = { kind: "wait", reasons: ["no remaining control plane has a healthy etcd member"] };
   if (!ownEtcd) return { kind: "observe", next: "ownEtcd" };
@@ -88,7 +91,7 @@ interface Departure {
   unfinished: string | undefined;
 }
 
-/** A failure uncordons the node. */
+/** Steps before the node leaves etcd and Kubernetes. If one fails, the node is uncordoned. */
 export type ReversibleStep = "hand-over-leaders" | "announce" | "drain" | "hand-over-vip" | "check-again";
 export type FinalStep = "leave-etcd" | "delete-from-kubernetes" | "reset-machine";
 

@@ -14,7 +14,7 @@ import type { PlannedNode } from "../../observed/vm-claims.ts";
 interface BootImagesOptions extends Pick<OperationOptions, "cluster" | "log"> {
   api: Pick<ProxmoxApi, "call" | "run">;
   nodes: readonly PlannedNode[];
-  /** Has the records of the VMs. */
+  /** The cluster in the state, with the ownership records of its VMs. */
   deployed: Deployed | undefined;
   /** The boot image of the cluster's release, by host. */
   fileIds: Record<string, string>;
@@ -67,7 +67,7 @@ export class BootImages extends Operation<BootImagesOptions> {
   async findIdle(node: string, seconds: number): Promise<NodeVm | undefined> {
     const vm = (await this.ownVms()).find((each) => each.node === node);
     const file = vm && (await observe(() => this.drives.read(vm)));
-    // An interrupted run can have inserted the image. Another one is a system that an administrator has started.
+    // An interrupted run can have inserted the image. Any other image is a system that an administrator has started.
     if (!vm || !file?.isKnown || !(file.value === noImage || isBootImage(file.value))) return undefined;
     const samples: (number | undefined)[] = [];
     const idle = await waitUntil(async () => {
@@ -89,7 +89,7 @@ export class BootImages extends Operation<BootImagesOptions> {
     await this.drives.boot(vm, fileId);
   }
 
-  /** Leaves out imported VMs, those that `maintain` holds, and those of offline hosts. */
+  /** Returns the cluster's VMs, except for imported VMs, VMs that `maintain` holds, and VMs on offline hosts. */
   private async ownVms(): Promise<NodeVm[]> {
     const { api, nodes, deployed } = this.options;
     const own = await ownVmsOf(

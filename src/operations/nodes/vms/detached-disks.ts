@@ -28,7 +28,7 @@ export function detachedVolumes(
   });
 }
 
-/** Only deletes those that have become unused. Returns a warning for each one that is left. */
+/** Deletes the volumes that have become unused disks of the VM. Returns a warning for each volume that is left. */
 export async function deleteDetached(
   api: Pick<ProxmoxApi, "call" | "run">,
   vm: VmAddress,

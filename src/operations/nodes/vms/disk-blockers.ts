@@ -27,7 +27,10 @@ export function missingDiskProblem(update: VmUpdate, config: VmConfig): string |
   return problems.join("\n") || undefined;
 }
 
-/** Returns the other volumes that can have the data of a disk. It can have been moved or renamed before it was detached. */
+/**
+ * Returns the other volumes that can have the data of a disk. The disk may have been moved or renamed before it was
+ * detached.
+ */
 function candidatesFor({ record }: VmUpdate, config: VmConfig, known: RecordedDisk): { key: string; volume: string }[] {
   const namesake = namesakeOf(config, known, record.disks);
   const elsewhere = attachedDisks(config).filter((disk) => disk.interface === namesake);
@@ -85,7 +88,7 @@ export function staleDiskProblem(
   const stale = disksOf(next).filter((wanted) => {
     const [stored, live, planned] = [at(disksOf(old), wanted), at(attached, wanted), at(record.disks, wanted)?.planned];
     if (!stored) return false;
-    // It would attach the volume with the stored name, which another disk has now.
+    // The provider would attach the volume with the stored name, which another disk has now.
     if (!live) return attached.some(({ volume }) => volume === `${stored.datastoreId}:${stored.pathInDatastore}`);
     // A plan only has an earlier place of the disk if the program has not seen the refresh of its own run.
     const isMovedBack = wanted.datastoreId !== stored.datastoreId && wanted.datastoreId === planned?.storage;

@@ -17,7 +17,7 @@ export const removalGuide = "docs/volumes.md#remove-a-data-disk";
 
 export interface DiskRemoval {
   node: string;
-  /** Of all disks that leave its VM in this run. */
+  /** Interfaces of all disks that this run removes from the node's VM. */
   interfaces: readonly string[];
   config: Observation<VmConfig>;
 }
@@ -30,7 +30,7 @@ export interface DiskUse {
   contents?: string[];
 }
 
-/** Leaves out the disks that are already detached. */
+/** Checks whether each removed disk is still in use. Skips disks that are already detached. */
 export async function observeDiskUse(
   talos: string,
   deployed: Deployed,

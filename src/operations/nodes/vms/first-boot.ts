@@ -31,7 +31,11 @@ const hangSeconds = 300;
 /** Time for which the Talos provider tries to send a configuration. */
 const providerSeconds = 600;
 
-/** The provider also sends a first configuration to a node that has one. @throws OtherMachine if that is another node */
+/**
+ * Probes a node's Talos API, and checks the identity of a running machine, because the provider also sends a first
+ * configuration to a configured machine.
+ * @throws OtherMachine if that is another node
+ */
 export async function probeOwnMachine(node: NodeAddress, talosctl: Talosctl): Promise<Answer> {
   const answer = await answerOf(node, talosctl);
   // A machine that is still being installed can lack a name.
@@ -41,7 +45,7 @@ export async function probeOwnMachine(node: NodeAddress, talosctl: Talosctl): Pr
 
 export class FirstBoots {
   private readonly options: FirstBootOptions;
-  /** By node. A node that has an entry is not reset again, because it can have got its configuration since. */
+  /** The wait for each node. A node with an entry is not reset again, because it may be configured by now. */
   private readonly waits = new Map<string, Promise<void>>();
 
   constructor(options: FirstBootOptions) {
@@ -63,7 +67,7 @@ export class FirstBoots {
     if (this.options.newVms?.hasCreated(node.name)) await this.require(node);
   }
 
-  /** Must be called before a node gets a configuration in any other way. */
+  /** Prevents the reset of a node's VM. Must be called before the node gets a configuration in any other way. */
   exempt(node: string): void {
     if (!this.waits.has(node)) this.waits.set(node, Promise.resolve());
   }
@@ -102,7 +106,7 @@ export class FirstBoots {
     return reason;
   }
 
-  /** Returns the result as a clause for the error. */
+  /** Resets a VM that this run has created, and returns the outcome as a clause for the error message. */
   private async reset({ name }: NodeAddress, newVms: NewVms): Promise<string> {
     const { vms, log } = this.options;
     try {

@@ -56,7 +56,7 @@ export class KeptInputs {
           `the VM of ${name} keeps ${describeDevice(kind, device)}, because the provider cannot remove it; on its host, run \`${needsRealCluster(`qm set ${record?.vmId} --delete ${device.slot}`)}\``,
         );
     }
-    // A VM that takes the place of a lost one must not pass for it.
+    // A VM that replaces a lost VM must not get its UUID, or it would be mistaken for the lost VM.
     const uuid = record?.mayBeReplaced ? undefined : record?.uuid;
     return keepingUuid({ name, props, opts: ignoring(opts, inputs) }, uuid, warn);
   }

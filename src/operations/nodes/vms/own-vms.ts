@@ -44,7 +44,7 @@ export class OwnVms implements NewVms {
   readonly deletions: VmDeletions;
   readonly kept = new KeptInputs();
   private readonly api: Client;
-  /** With the records as they are now. */
+  /** The deployed cluster, with the VM records that this run has updated so far. */
   private deployed: Deployed;
   private readonly stored?: VmRecords;
   /** @default the run has no plan yet */
@@ -143,7 +143,10 @@ export class OwnVms implements NewVms {
     return { vmId, host: ownership.guest.host };
   }
 
-  /** The last check before a VM is deleted. The engine only calls the hooks that the state has, so an older one runs it. */
+  /**
+   * The last check before a VM is deleted. The engine only calls the hooks that the state lists, so a hook that older
+   * states already have calls this method.
+   */
   requireDeletable(step: Step): Promise<void> {
     return this.require(step, step.oldOutputs, "deleted");
   }
@@ -206,7 +209,7 @@ export class OwnVms implements NewVms {
       .owned;
   }
 
-  /** A VM that cannot be read gets its record in the next run. */
+  /** Records a VM after its creation or update. A VM that cannot be read gets its record in the next run. */
   private async record({ urn, type, name, newInputs, newOutputs = {}, oldOutputs }: Step): Promise<void> {
     const { vmRecords } = this.deployed;
     if (!vmRecords || vmIdIn({ urn, type, outputs: newOutputs }) === undefined) return;

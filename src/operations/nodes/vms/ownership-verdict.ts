@@ -18,7 +18,8 @@ export function stepVerdict(vm: OwnedVm, type: string, verb: Verb): Verdict {
   if (ownership.kind === "own") return allowed;
   if (ownership.kind === "unproven") return refusedIf(unprovenProblem(vm, verb === "deleted" ? verb : "changed"));
   if (ownership.kind === "unknown") {
-    // The plan has found the ID free in the provider's own list of guests, and a new node can have no twin.
+    // The plan has found the ID free in the provider's own list of guests, and a new node cannot already have another
+    // VM.
     if (createsVm && claim.isNew && !ownership.guest) return allowed;
     return unknown(`${refusal}, because VM ${vmId} cannot be identified: ${ownership.reason}`);
   }

@@ -1,4 +1,4 @@
-/** Hooks of all VMs of a stack: they wait for their storages, and name the volumes that a deletion has left. */
+/** Hooks that make the VMs of a stack take turns on each storage, and report volumes that a deletion has left. */
 import * as pulumi from "@pulumi/pulumi";
 import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";

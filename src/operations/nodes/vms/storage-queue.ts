@@ -10,7 +10,7 @@ import { throwIfStopped } from "../../../util/run-tool.ts";
 import { Lock } from "../../guards/lock.ts";
 
 const pollMs = 1000;
-/** Limits a turn whose end no hook reports, for example because the engine has refused the step. */
+/** Limits how long a VM holds its storage locks if no hook releases them, as when the engine refuses the step. */
 const maxPolls = 300;
 
 export class StorageQueue {

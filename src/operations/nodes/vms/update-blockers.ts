@@ -119,7 +119,8 @@ async function driveProblem(api: Api, { stack, old, next }: VmUpdate, config: Vm
 }
 
 /**
- * Leaves out what the update changes before the migration: mapped devices, the boot image and Orrery's HA rule.
+ * Returns why a live migration would fail. Ignores what the update changes before the migration: mapped devices, the
+ * boot image and Orrery's HA rule.
  * Source: github.com/proxmox/qemu-server, 9.2.26: src/PVE/API2/Qemu.pm (`migrate_vm`, `migrate_vm_precondition`).
  */
 async function liveMigrationProblem(api: Api, vm: VmAddress, { old, next }: VmUpdate): Promise<string | undefined> {

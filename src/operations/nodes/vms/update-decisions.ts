@@ -22,19 +22,20 @@ import type { VmUpdate } from "./vm-update.ts";
 export type Site = Parameters<typeof migrationProblem>[2];
 
 interface Whereabouts {
-  /** With the current host of its VM; undefined if the state lacks the node. */
+  /** The deployed node, with the current host of its VM; undefined if the state lacks the node. */
   deployed: ObservedNode | undefined;
   /** True if the stored host and the planned one have different endpoints. */
   isAtOtherEndpoint: boolean;
 }
 
-/** Returns why the provider cannot work with the VM as the state has it. @param inputs of the previous update */
+/** Returns why the provider cannot update the VM from its stored state. @param inputs of the previous update */
 export function stateRejection(
   inputs: VmValues | undefined,
   { stack, old, isImported }: VmUpdate,
   { deployed, isAtOtherEndpoint }: Whereabouts,
 ): Rejection | undefined {
-  // No plan moves a VM to another group, but the plan does not know the result of `pulumi up --refresh`.
+  // No plan moves a VM to a host with another API endpoint, but the plan does not know the result of `pulumi up
+  // --refresh`.
   if (isAtOtherEndpoint) {
     const reason = `a refresh at a former endpoint has mistaken the VM "${old.name}" on ${old.nodeName} for it; ${correctionHint(stack)}`;
     return { part: "VM", reason };
@@ -68,7 +69,8 @@ export function changeRejection(
 /** Returns the interfaces of the disks that the node must no longer use. */
 export function removedDataDisks({ old, next, isImported }: VmUpdate): string[] {
   if (isImported) return [];
-  // After a refresh, the outputs also have the volumes of pods. The system disk only goes when its node is replaced.
+  // After a refresh, the outputs also have the volumes of pods. The system disk is only removed when its node is
+  // replaced.
   return removedDisks(old, next)
     .filter((disk) => disk.interface !== "scsi0" && !isPodVolume(disk.pathInDatastore))
     .map((disk) => disk.interface);

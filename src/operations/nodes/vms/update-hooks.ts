@@ -54,13 +54,13 @@ export interface VmOperations {
 }
 
 export interface VmGates {
-  /** Runs a part of a hook. */
+  /** Runs a hook's work as a step of the rollout, which can take the cluster lock. */
   step: (work: (operations: VmOperations) => Promise<void>) => Promise<void>;
   /** Must be called after a failure of the provider. */
   end: () => Promise<void>;
   /** Returns whether a change of its disks can drain a node; undefined if that is unknown. */
   drainsForDisks: (node: string) => Promise<boolean | undefined>;
-  /** Returns why a node is a control plane that can never be interrupted. */
+  /** Returns why a control plane node can never be interrupted: etcd has exactly two members. */
   pairProblem: (node: string) => Promise<string | undefined>;
   machineOf: (node: string) => pulumi.Resource | undefined;
   /** Reports in a preview what would block the drain of a node. */
@@ -93,7 +93,7 @@ type Machine = Record<string, unknown> | undefined;
 
 export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBinding {
   const { step } = gates;
-  // Gates that a node has passed, in order.
+  // For each node, the functions that leave the gates that it has entered, in the order of entry.
   const entered = new Map<string, (() => Promise<void>)[]>();
   // Volumes of removed disks, by node.
   const detached = new Map<string, string[]>();
@@ -178,7 +178,10 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
   };
 }
 
-/** Returns a step in which the kept devices do not change. The engine passes their previous inputs, which lack some. */
+/**
+ * Returns a step in which the kept devices do not change. The engine passes the previous inputs for them, which can
+ * lack devices that the VM has.
+ */
 function asKept<Args extends Step & { newOutputs?: VmValues }>(step: Args, gates: VmGates): Args {
   const actual = step.newOutputs ?? step.oldOutputs ?? {};
   const kept = Object.fromEntries(gates.keptInputs(step.name).map((input) => [input, actual[input]]));
@@ -194,7 +197,10 @@ function verdictOn(refusal: string, rejection: Rejection | undefined): Verdict {
   return decided("vm-changes", finding ?? allowed);
 }
 
-/** The run that empties a VM changes nothing else, so its hook decides early enough. */
+/**
+ * Checks a VM update in the preflight. A run that erases a VM's system disk changes nothing else, so the hook of that
+ * VM refuses early enough.
+ */
 async function earlyVerdict(step: Step, gates: VmGates): Promise<Verdict> {
   const { name, oldOutputs = {}, newInputs = {} } = step;
   // Other outputs that the inputs lack can be defaults of the provider.
@@ -204,7 +210,10 @@ async function earlyVerdict(step: Step, gates: VmGates): Promise<Verdict> {
   return verdictOn(`${name} was not changed`, await rejectionOf(name, oldOutputs, await updateOf(step, gates), gates));
 }
 
-/** Returns the state of a VM. One that was started after a refresh has stored it as off must still pass the gate. */
+/**
+ * Returns the stored outputs of a VM, corrected if it runs although a refresh has stored it as off. Such a VM must
+ * still pass the gate.
+ */
 function currentState(node: string, outputs: Machine, { deployedNode }: VmGates): Machine {
   const { live, isEmptied } = deployedNode(node) ?? {};
   return live?.isRunning && !isEmptied ? { ...outputs, started: true } : outputs;
@@ -263,7 +272,7 @@ async function rejectionOf(
   return reason ? { part: "VM", reason } : undefined;
 }
 
-/** An update with `--target` passes the guard of the plan, which has the same check. */
+/** Refuses to remove a disk in use. The plan's guard has the same check, but `--target` can bypass it. */
 async function usedDisk(node: string, update: VmUpdate, gates: VmGates): Promise<Rejection | undefined> {
   const interfaces = removedDataDisks(update);
   if (interfaces.length === 0) return undefined;

@@ -13,8 +13,8 @@ export interface VmUpdate {
   config: Observation<VmConfig>;
   /** Whether the provider leaves its devices and volumes alone. */
   isImported: boolean;
-  /** Of its cluster. @default none */
+  /** The disk encryption of the VM's cluster. @default none */
   diskEncryption?: DiskEncryption;
-  /** The parts of it that are ours. Until its disks are recorded, these are the ones in the state. */
+  /** The disks and devices that Orrery owns. Until the disks are recorded, the disks in the state count as owned. */
   record: Pick<VmRecord, "spareVolumes" | "devices"> & { disks: readonly RecordedDisk[] };
 }
