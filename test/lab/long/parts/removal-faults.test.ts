@@ -24,6 +24,8 @@ interface Fault {
 
 const stepPattern = /\b(cordon|uncordon|drain|kubelet restart|etcd (?:leave|remove-member)|delete node|reset)\b/;
 const finalSteps = ["leave etcd", "delete node", "reset"];
+/** Warnings with which a removal can skip a step. These steps protect neither data nor the quorum. */
+const excuses: Record<string, RegExp> = { "kubelet restart": /cannot hand over the VIP/, reset: /but not reset/ };
 
 async function remove({ suffix, hazard, isLate }: Scenario, fault?: Fault) {
   const rig = await openRig("v1.13.9", [11, 12, 13, 21]);
@@ -104,9 +106,7 @@ describe("a node's removal with one failing request", function () {
       assert.deepEqual([good.error, good.warnings, good.steps], [undefined, [], expected]);
       const problems = await problemsOf({ suffix }, good, ({ error, warnings, steps }) => {
         const taken = steps.filter((step) => step !== "uncordon");
-        // A warning can excuse only the two steps without which no data and no quorum is lost.
-        const excused = warnings.length > 0 ? ["kubelet restart", "reset"] : [];
-        const due = expected.filter((step) => taken.includes(step) || !excused.includes(step));
+        const due = expected.filter((step) => taken.includes(step) || !excuses[step]?.test(warnings.join()));
         return taken.join() !== (error ? due.slice(0, taken.length) : due).join() && `took only ${taken.join(", ")}`;
       });
       assert.deepEqual(problems, []);
