@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readConfig } from "../../../src/cli/access/config-file.ts";
@@ -24,6 +24,17 @@ describe("the user's text files", () => {
   it("lose their byte order mark, unless they are written back", () => {
     const path = write("a", "\ufeffMüller\r\n");
     assert.deepEqual([readText(path), readText(path, { keepMark: true })], ["Müller\r\n", "\ufeffMüller\r\n"]);
+  });
+
+  it("are refused by their size before they are read", () => {
+    const path = write("large", "");
+    // Node.js cannot read a file of this size at once, so an attempt would fail with another error.
+    truncateSync(path, 3 * 2 ** 30);
+    const message = `${path} is larger than 64 MiB; check that it is the right file`;
+    assert.throws(
+      () => readText(path),
+      (error) => isBadInput(error) && error.message === message,
+    );
   });
 
   const encodings = [
