@@ -1,5 +1,5 @@
 /** Reads the charts and manifests that own add-ons name as folders and files, so that the plan contains them. */
-import { parseDocument } from "yaml";
+
 import { type ClusterAddon, chartName, chartVersion, type LocalChart } from "./addons.ts";
 import { isObject } from "./is-object.ts";
 import { type ParsedManifests, parseManifests } from "./manifest-files.ts";
@@ -7,6 +7,7 @@ import type { PatchReader } from "./patch-sources.ts";
 import { type Problem, pathOf } from "./problems.ts";
 import { valueAt } from "./schema-tree.ts";
 import { type ChartFolder, sitePath } from "./site-files.ts";
+import { parseOne } from "./unique-keys.ts";
 
 /** Reads the folder of a chart by its path relative to the stack file. */
 export type ChartReader = (name: string) => ChartFolder;
@@ -79,7 +80,7 @@ function chartIn(written: string, read: ChartReader): { chart?: LocalChart; prob
   if (refused) return { problem: refused };
   const { files, problem } = read(path);
   if (!files) return { problem: { message: `${path} ${problem}` } };
-  const about = parseDocument(files.get("Chart.yaml")?.toString() ?? "", { schema: "failsafe" });
+  const about = parseOne(files.get("Chart.yaml")?.toString() ?? "", { schema: "failsafe" });
   if (about.errors.length > 0) return { problem: { message: `${path}/Chart.yaml is not valid YAML` } };
   const { name, version, dependencies } = (about.toJS() ?? {}) as Record<string, unknown>;
   for (const [key, value, schema] of [

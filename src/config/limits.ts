@@ -31,13 +31,16 @@ export function tooDeep(depth: number): { message: string; allowed: string } {
   return { message: "is nested too deeply", allowed: `at most ${depth} levels` };
 }
 
-/** Returns the first problems of a file, and one with their total number. */
-export function firstProblems(problems: Problem[]): Problem[] {
+/**
+ * Returns the first problems of a file or a patch, followed by a problem that reports their total number.
+ * @param path of the patch. @default the whole file
+ */
+export function firstProblems(problems: Problem[], path = ""): Problem[] {
   // The count is a problem too, so a second call changes nothing.
   if (problems.length <= limits.problems + 1) return problems;
   const file = problems[0]?.file;
   const message = `has ${problems.length} problems; only the first ${limits.problems} are shown`;
-  return [...problems.slice(0, limits.problems), { ...(file && { file }), path: "", message }];
+  return [...problems.slice(0, limits.problems), { ...(file && { file }), path, message }];
 }
 
 /**

@@ -91,16 +91,32 @@ function step(document: Document.Parsed, { node, rest }: Reached): Reached | und
     const item = parent.items[Number(index)];
     return isNode(item) ? { node: item, keyOffset: item.range?.[0] ?? 0, rest: rest.slice(prefix.length) } : undefined;
   }
-  const matches = pairsOf(document, parent).flatMap(({ key, value }) => {
-    if (!isScalar(key)) return [];
-    const name = withoutNamedSecret(String(key.value));
-    const prefix = [`.${name}`, `[${JSON.stringify(name)}]`].find(
-      (each) => rest.startsWith(each) && /^($|[.[])/.test(rest.slice(each.length)),
-    );
-    if (prefix === undefined) return [];
-    return { node: isNode(value) ? value : undefined, keyOffset: key.range?.[0] ?? 0, rest: rest.slice(prefix.length) };
-  });
-  return matches.sort((a, b) => a.rest.length - b.rest.length)[0];
+  if (!parent) return undefined;
+  const pairs = pairsBySegment(document, parent);
+  // The longest matching key wins.
+  for (const { index } of [...rest.matchAll(/$|[.[]/g)].reverse()) {
+    const { key, value } = pairs.get(rest.slice(0, index)) ?? {};
+    if (!isScalar(key)) continue;
+    return { node: isNode(value) ? value : undefined, keyOffset: key.range?.[0] ?? 0, rest: rest.slice(index) };
+  }
+  return undefined;
+}
+
+/** Cached because each key of a large object can have a problem. */
+const indexes = new WeakMap<Node, Map<string, Pair>>();
+
+/** Returns the pairs of an object by both spellings of their keys in a path: `.name` and `["name"]`. */
+function pairsBySegment(document: Document.Parsed, parent: Node): Map<string, Pair> {
+  const known = indexes.get(parent);
+  if (known) return known;
+  const pairs = new Map<string, Pair>();
+  for (const pair of pairsOf(document, parent).reverse()) {
+    if (!isScalar(pair.key)) continue;
+    const name = withoutNamedSecret(String(pair.key.value));
+    pairs.set(`.${name}`, pair).set(`[${JSON.stringify(name)}]`, pair);
+  }
+  indexes.set(parent, pairs);
+  return pairs;
 }
 
 /** Returns the pairs of an object in the order of their precedence: its own, then those of its merge keys. */

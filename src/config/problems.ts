@@ -105,7 +105,7 @@ export function locate(problems: readonly Problem[], file: string, key: string):
 
 /** Keeps the first problem of each path, because one setting can affect several nodes. */
 export function uniqueByPath(problems: readonly Problem[]): Problem[] {
-  return problems.filter(({ path }, index) => problems.findIndex((other) => other.path === path) === index);
+  return [...Map.groupBy(problems, ({ path }) => path).values()].flatMap((same) => same.slice(0, 1));
 }
 
 /**

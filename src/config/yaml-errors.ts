@@ -2,7 +2,8 @@
  * Keeps secrets out of YAML errors. The library quotes the invalid line, and reads an unquoted password that starts with `*`,
  * `!` or `|` as an alias, a tag or the header of a text, which it also quotes.
  */
-import { type Document, parseDocument, type YAMLError } from "yaml";
+import type { Document, YAMLError } from "yaml";
+import { parseOne } from "./unique-keys.ts";
 
 /** Returns the reason for an error without any part of the text. */
 export function yamlReason({ code, message }: YAMLError): string {
@@ -24,5 +25,5 @@ export function documentContent(document: Document): ReturnType<Document["toJS"]
 
 /** Parses a text that can contain secrets. @throws Error without any part of the text */
 export function parseYaml(text: string, { merge = false } = {}): ReturnType<Document["toJS"]> {
-  return documentContent(parseDocument(text, { merge, logLevel: "error" }));
+  return documentContent(parseOne(text, { merge, logLevel: "error" }));
 }

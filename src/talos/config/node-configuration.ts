@@ -1,8 +1,9 @@
 /** Generates the configuration that a node gets, with the `talosctl` of its release and the cluster's secrets. */
-import { parse } from "yaml";
+
 import { orrery } from "../../config/command-name.ts";
 import { talosYaml } from "../../config/go-yaml.ts";
 import { isObject } from "../../config/is-object.ts";
+import { parseYaml } from "../../config/yaml-errors.ts";
 import { withPrivateFolder } from "../../util/private-folder.ts";
 import { talosctlPath } from "../../util/required-tools.ts";
 import { run, ToolError } from "../../util/run-tool.ts";
@@ -21,7 +22,7 @@ export function nodeConfiguration(
 ): Promise<string> {
   const { talos } = generation;
   const program = talosctlPath(talos);
-  const contents = patches.map((text) => parse(text));
+  const contents = patches.map((text) => parseYaml(text));
   return withPrivateFolder(async ({ write }) => {
     const texts = patchTexts([...inForm(generation, contents)]);
     const files = await Promise.all(texts.map((text, index) => write(`patch-${index}.yaml`, text)));

@@ -1,12 +1,13 @@
 /** Reads the YAML that Talos writes. */
-import { type Document, parseAllDocuments, visit } from "yaml";
+import { type Document, visit } from "yaml";
+import { parseAll } from "../../config/unique-keys.ts";
 
 /**
  * Returns the documents of a configuration. Their errors do not contain the invalid line, which can contain a secret.
  * Talos writes a text such as the serial number `12E3456` without quotes, because it is too large for a number.
  */
 export function parseConfiguration(text: string, { merge = false } = {}): Document.Parsed[] {
-  const documents = parseAllDocuments(text, { merge, prettyErrors: false }) as Document.Parsed[];
+  const documents = parseAll(text, { merge, prettyErrors: false });
   if (!/\de\+?\d/i.test(text)) return documents;
   for (const document of documents) {
     visit(document, {

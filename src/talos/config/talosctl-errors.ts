@@ -1,19 +1,9 @@
 /** Translates the errors of `talosctl` for a patch or a configuration. */
-import {
-  type Document,
-  isMap,
-  isPair,
-  isScalar,
-  isSeq,
-  LineCounter,
-  type Node,
-  type Pair,
-  parseAllDocuments,
-  visit,
-} from "yaml";
+import { type Document, isMap, isPair, isScalar, isSeq, LineCounter, type Node, type Pair, visit } from "yaml";
 import { type Problem, pathOf } from "../../config/problems.ts";
 import { redacted } from "../../config/secret-text.ts";
 import { suggestion } from "../../config/suggest.ts";
+import { parseAll } from "../../config/unique-keys.ts";
 import { reasonOf } from "../../util/run-tool.ts";
 import { machineKeysAt } from "./machine-keys.ts";
 
@@ -30,7 +20,7 @@ const preamble =
 /** @param text of the patch that caused the error; line numbers refer to it */
 export function refusalsIn(stderr: string, text: string): Refusal[] {
   const [, unknown] = stderr.match(/unknown keys found during decoding:\n([\s\S]*)/) ?? [];
-  if (unknown !== undefined) return unknownKeys(parseAllDocuments(unknown)[0]?.toJS(), []);
+  if (unknown !== undefined) return unknownKeys(parseAll(unknown)[0]?.toJS(), []);
   const [, absent] = stderr.match(/failed to delete path '(.*)': lookup failed/) ?? [];
   // Talos cannot encode the deletion that remains if no document matches it.
   if (absent !== undefined || (/^panic:/m.test(stderr) && text.includes("$patch: delete"))) {
@@ -40,8 +30,9 @@ export function refusalsIn(stderr: string, text: string): Refusal[] {
   }
   const places = [...stderr.matchAll(/(?:^ {2}|construct errors: |; )line (\d+): (.*?)(?=; line \d+: |$)/gm)];
   if (places.length > 0) {
+    const values = valuesByLine(text);
     return places.map(([, line, message = ""]) => ({
-      path: pathAt(text, Number(line), message),
+      path: pathAt(values.get(Number(line)) ?? [], message),
       message: typeMessage(message),
     }));
   }
@@ -82,26 +73,34 @@ function typeMessage(message: string): string {
   return types[type] ? `must be ${types[type]}` : redacted(message.replace(/`[^`]*` /, ""));
 }
 
-/** Returns the path of the value for a message such as `cannot unmarshal !!seq into string`. */
-function pathAt(text: string, line: number, message: string): string {
+interface PlacedValue {
+  node: Node;
+  ancestors: readonly (Document | Node | Pair)[];
+}
+
+/** Returns the values of a text by the line in which they start, outer values first. */
+function valuesByLine(text: string): Map<number, PlacedValue[]> {
+  const lineCounter = new LineCounter();
+  const values: PlacedValue[] = [];
+  for (const document of parseAll(text, { lineCounter })) {
+    visit(document, {
+      Node(key, node, ancestors) {
+        if (key !== "key" && node.range) values.push({ node, ancestors });
+      },
+    });
+  }
+  return Map.groupBy(values, ({ node }) => lineCounter.linePos(node.range?.[0] ?? 0).line);
+}
+
+/** Returns the path of the value in a line that a message such as `cannot unmarshal !!seq into string` refers to. */
+function pathAt(values: readonly PlacedValue[], message: string): string {
   const isOfType: (node: unknown) => boolean = message.includes("!!seq")
     ? isSeq
     : message.includes("!!map")
       ? isMap
       : isScalar;
-  const lineCounter = new LineCounter();
-  let found = "";
-  for (const document of parseAllDocuments(text, { lineCounter }) as Document.Parsed[]) {
-    visit(document, {
-      Node(key, node, ancestors) {
-        if (key === "key" || !isOfType(node) || !node.range) return undefined;
-        if (lineCounter.linePos(node.range[0]).line !== line) return undefined;
-        found = pathOf(keysTo(node, ancestors));
-        return visit.BREAK;
-      },
-    });
-  }
-  return found;
+  const found = values.find(({ node }) => isOfType(node));
+  return found ? pathOf(keysTo(found.node, found.ancestors)) : "";
 }
 
 function keysTo(node: Node, ancestors: readonly (Document | Node | Pair)[]): PropertyKey[] {

@@ -6,9 +6,9 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
 import { talosYaml } from "../../config/go-yaml.ts";
 import { secretReference } from "../../config/secret-text.ts";
+import { parseAll } from "../../config/unique-keys.ts";
 import { sha256 } from "../../util/checksums.ts";
 import { suitableTalosctl, talosctlPath } from "../../util/required-tools.ts";
 import { canStartTools, toolEnvironment } from "../../util/run-tool.ts";
@@ -50,7 +50,7 @@ export function generate(generation: Generation, patches: readonly Plain[]): Gen
 export function inForm(generation: Generation, patches: readonly Plain[]): readonly Plain[] {
   if (!hasDocuments(generation.talos) || patches.length === 0) return patches;
   const plain = (format: string) =>
-    parseAllDocuments(generateAsWritten({ ...generation, format }, []).text ?? "").map((each) => each.toJS());
+    parseAll(generateAsWritten({ ...generation, format }, []).text ?? "").map((each) => each.toJS());
   return translated(patches, { ...generation, plain });
 }
 

@@ -43,6 +43,11 @@ describe("the parser for the user's YAML", () => {
     assert.equal(readDocuments(keys(3000)).documents[0].contents.items.length, 3000);
   });
 
+  it("limits the aliases of patches and manifests", () => {
+    const { invalid } = readDocuments(`- &a b\n${"- *a\n".repeat(10_001)}`);
+    assert.deepEqual([invalid.message, invalid.allowed], ["the file has too many aliases", "at most 10000"]);
+  });
+
   it("parses a stack file once for all readers, which cannot change it for each other", () => {
     const text = "config: { a: 1 }\n";
     const [document] = parseStackFile(text).documents;

@@ -19,10 +19,11 @@ const filesOfTalos = [
 
 /** Reports files that are changed before they exist. */
 export const missingFiles: Check = (subject) => {
-  const files = listAt(subject.main, "machine.files");
-  return files.flatMap(({ path, op }, index) => {
+  const earlier = new Set<unknown>();
+  return listAt(subject.main, "machine.files").flatMap(({ path, op }) => {
     const name = String(path);
-    const isCreated = files.slice(0, index).some((earlier) => earlier.path === path);
+    const isCreated = earlier.has(path);
+    earlier.add(path);
     if (op === "create" || isCreated || filesOfTalos.includes(name)) return [];
     const at = entryPath(subject, "machine.files", (file) => file.path === path && file.op === op);
     if (/^\/(var|etc\/kubernetes\/manifests)\//.test(name)) {

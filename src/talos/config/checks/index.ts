@@ -1,9 +1,9 @@
 /** Checks the machine configurations that the patches of a stack file produce. */
 
-import { parseAllDocuments } from "yaml";
 import { orrery } from "../../../config/command-name.ts";
 import { emptyPatches } from "../../../config/patch-sources.ts";
 import { describe, type Problem } from "../../../config/problems.ts";
+import { parseAll } from "../../../config/unique-keys.ts";
 import type { ClusterFacts, NodePlan } from "../../../model/facts.ts";
 import { folded } from "../forms/fold.ts";
 import { formOf } from "../forms/versions.ts";
@@ -106,7 +106,7 @@ export function checkCandidates(
       const message = `${skippedPatchCheck}, because talosctl ${generation.talos} is not installed`;
       if (isSkipped) findings.push({ path: "", message, hint: `run \`${orrery("setup")}\``, isWarning: true });
       findings.push(...problems, ...patches.filter(isWritten).flatMap(patchWarnings));
-      const documents = text === undefined ? undefined : parseAllDocuments(text).map((each) => each.toJS());
+      const documents = text === undefined ? undefined : parseAll(text).map((each) => each.toJS());
       generated.set(shape, documents && folded(documents));
     }
     const documents = generated.get(shape);

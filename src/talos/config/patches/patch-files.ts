@@ -1,8 +1,8 @@
 /** Problems in files and manifests of patches that Talos only detects on a running node. */
 import { posix } from "node:path";
-import { parseAllDocuments } from "yaml";
 import { type Problem, pathOf } from "../../../config/problems.ts";
 import { secretReference } from "../../../config/secret-text.ts";
+import { parseAll } from "../../../config/unique-keys.ts";
 import { containerdFile, parseToml } from "../containerd.ts";
 import { isDeletion } from "./stack-patches.ts";
 
@@ -67,9 +67,7 @@ export function manifestProblems(place: string, { cluster }: { cluster?: unknown
     const contents = String(manifest?.contents ?? "");
     // The whole manifest can be a secret.
     if (isDeletion(manifest) || (contents !== "" && contents.replace(secretReference, "") === "")) return [];
-    const isYaml = parseAllDocuments(contents).every(
-      (document) => !("errors" in document) || document.errors.length === 0,
-    );
+    const isYaml = parseAll(contents, { prettyErrors: false }).every(({ errors }) => errors.length === 0);
     // JSON is valid YAML.
     if (isYaml && /(^|[{,])\s*"?kind"?: *\S/m.test(contents)) return [];
     const path = `${place}.${pathOf(["cluster", "inlineManifests", index, "contents"])}`;

@@ -2,7 +2,7 @@
  * Keeps patches from doubling entries of lists, because Talos appends to most lists.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/config/merge/merge.go.
  */
-import { isDeepStrictEqual } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { isObject } from "../../../config/is-object.ts";
 import { documentId, isDeletion, isWritten, listAt, type PlacedPatch, type Plain } from "./stack-patches.ts";
 
@@ -47,10 +47,22 @@ const generated = {
 };
 
 interface Entry {
-  list: string;
   value: unknown;
-  /** Removes the entry from its patch. @default none: Talos generates it */
-  remove?: () => void;
+  /** Where a patch has the entry. @default none: Talos generates it */
+  place?: { source: PatchList; index: number };
+}
+
+/** A list in a patch, with its original values and the indexes of the removed ones. */
+interface PatchList {
+  parent: Plain;
+  key: string;
+  values: unknown[];
+  removed: Set<number>;
+}
+
+/** Returns the same text for equal values, so that a long list needs no comparison of each entry with all others. */
+function lookupKey(value: unknown): string {
+  return typeof value === "string" ? value : inspect(value, { sorted: true });
 }
 
 /**
@@ -58,12 +70,16 @@ interface Entry {
  * mount of the same folder.
  */
 export function removeDoubleEntries(patches: readonly PlacedPatch[], lists = uniqueLists): void {
-  let entries: Entry[] = [generated];
+  /** The entries so far, by the path of their list and the lookup key of their identity. */
+  const known = new Map<string, Map<string, Entry[]>>();
+  known.set(generated.list, new Map([[lookupKey(generated.value), [{ value: generated.value }]]]));
   for (const patch of patches) visit(patch.content, documentId(patch.content), isWritten(patch));
 
   function visit(value: Plain, path: string, isOfStack: boolean): void {
     if (isDeletion(value)) {
-      entries = entries.filter(({ list }) => ![".", "["].some((next) => `${list}.`.startsWith(`${path}${next}`)));
+      for (const list of known.keys()) {
+        if ([".", "["].some((next) => `${list}.`.startsWith(`${path}${next}`))) known.delete(list);
+      }
       return;
     }
     for (const [key, inner] of Object.entries(value)) {
@@ -82,28 +98,43 @@ export function removeDoubleEntries(patches: readonly PlacedPatch[], lists = uni
     const [isUnique, keys] = lists.find(([pattern]) => pattern.test(list)) ?? [];
     if (!isUnique) return;
     const values = parent[key] as unknown[];
-    const removed = new Set<number>();
+    const source: PatchList = { parent, key, values, removed: new Set() };
     const identity = (value: unknown) => (keys && isObject(value) ? keys.map((name) => value[name]) : value);
-    // Talos deletes before it appends, and finds the entry by the first key.
-    for (const deletion of values.filter(isDeletion)) {
-      const [name = "", wanted] = Object.entries(deletion as Plain).find(([each]) => each !== "$patch") ?? [];
-      entries = entries.filter((entry) => entry.list !== list || (entry.value as Plain | null)?.[name] !== wanted);
-    }
+    const entries = known.get(list) ?? new Map<string, Entry[]>();
+    known.set(list, entries);
+    // Talos deletes before it appends.
+    forgetDeleted(entries, values.filter(isDeletion) as Plain[]);
+    const shortened = new Set<PatchList>();
+    const remove = ({ place }: Entry) => {
+      if (!place) return;
+      place.source.removed.add(place.index);
+      shortened.add(place.source);
+    };
     for (const [index, value] of values.entries()) {
       if (isDeletion(value)) continue;
-      const remove = () => {
-        removed.add(index);
-        parent[key] = values.filter((_, each) => !removed.has(each));
-      };
-      const isSame = (entry: Entry) => entry.list === list && isDeepStrictEqual(identity(entry.value), identity(value));
-      const earlier = isOfStack ? entries.find(isSame) : undefined;
+      const entry: Entry = { value, place: { source, index } };
+      const lookup = lookupKey(identity(value));
+      const similar = entries.get(lookup) ?? [];
+      const isSame = (other: Entry) => isDeepStrictEqual(identity(other.value), identity(value));
+      const earlier = isOfStack ? similar.find(isSame) : undefined;
       if (earlier && isDeepStrictEqual(earlier.value, value)) {
-        remove();
+        remove(entry);
         continue;
       }
-      earlier?.remove?.();
-      entries = [...entries.filter((entry) => entry !== earlier), { list, value, remove }];
+      if (earlier) remove(earlier);
+      entries.set(lookup, [...similar.filter((other) => other !== earlier), entry]);
     }
+    for (const each of shortened) each.parent[each.key] = each.values.filter((_, index) => !each.removed.has(index));
+  }
+}
+
+/** Removes the entries that `$patch: delete` deletes. Talos finds them by the first other key of the deletion. */
+function forgetDeleted(entries: Map<string, Entry[]>, deletions: readonly Plain[]): void {
+  const selectors = deletions.map((each) => Object.entries(each).find(([key]) => key !== "$patch") ?? [""]);
+  for (const [name, group] of Map.groupBy(selectors, ([key]) => String(key))) {
+    const deleted = new Set(group.map(([, value]) => value));
+    const remains = ({ value }: Entry) => !deleted.has((value as Plain | null)?.[name]);
+    for (const [lookup, similar] of entries) entries.set(lookup, similar.filter(remains));
   }
 }
 

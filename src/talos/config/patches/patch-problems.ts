@@ -1,5 +1,6 @@
 /** Problems in patches that can be detected without Talos: misplaced keys and objects, and settings of this program. */
 
+import { firstProblems } from "../../../config/limits.ts";
 import { joinPath, type Problem, pathOf } from "../../../config/problems.ts";
 import { either, suggestion } from "../../../config/suggest.ts";
 import { restrictedLabels } from "../../nodes/node-labels.ts";
@@ -28,14 +29,13 @@ export function patchProblems(path: string, patches: readonly PatchEntry[] = [],
       : documentKindProblems(place, patch.kind, cluster?.talos);
     if (unknown.length > 0) return unknown;
     const reserved = cluster ? reservedProblems(place, patch, cluster) : reservedSettingProblems(place, patch);
-    const own = [...reserved, ...patchPlaceholderProblems(place, patch)];
+    const own = [...reserved, ...firstProblems(patchPlaceholderProblems(place, patch), place)];
     if (patch.kind === undefined && patch.apiVersion === undefined) {
       return [
-        ...keyProblems(place, patch),
+        ...firstProblems(keyProblems(place, patch), place),
         ...own,
-        ...fileProblems(place, patch),
-        ...manifestProblems(place, patch),
-        ...idleProblems(place, patch, cluster !== undefined),
+        ...firstProblems([...fileProblems(place, patch), ...manifestProblems(place, patch)], place),
+        ...firstProblems(idleProblems(place, patch, cluster !== undefined), place),
       ];
     }
     if (!/^v1$|\//.test(String(patch.apiVersion))) return own;
