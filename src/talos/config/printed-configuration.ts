@@ -19,9 +19,9 @@ import type { PatchContext } from "./types.ts";
 export function printedConfiguration(context: PatchContext, node: NodePlan, installer: string): string {
   const patches = finalPatches(placedClusterPatches(context)(node, installer), context, node);
   const contents = patches.map(({ content }) => content);
-  const { text, error } = generate(generationOf(context.facts, node), contents);
+  const { text, error, failure } = generate(generationOf(context.facts, node), contents);
   if (text === undefined) {
-    const reason = error === undefined ? "talosctl is not installed" : reasonOf(error);
+    const reason = error === undefined ? (failure ?? "talosctl is not installed") : reasonOf(error);
     throw new Error(`cannot generate the configuration of ${node.name}: ${reason}`);
   }
   const names = [...secretReferences(contents).keys()];

@@ -1,4 +1,5 @@
 /** Generates a node's configuration, and finds the patch of the stack file for each error of Talos. */
+import { firstProblems } from "../../config/limits.ts";
 import { joinPath, type Problem } from "../../config/problems.ts";
 import type { PlacedPatch } from "./patches/stack-patches.ts";
 import { type Refusal, refusalsIn } from "./talosctl-errors.ts";
@@ -8,8 +9,10 @@ interface Validated {
   /** Configuration without the rejected patches; undefined without `talosctl`. */
   text?: string;
   problems: Problem[];
-  /** Whether no suitable `talosctl` is installed. @default false */
+  /** Whether no suitable `talosctl` is installed, or it has not finished. @default false */
   isSkipped?: boolean;
+  /** Why an installed `talosctl` has not finished. @default none */
+  failure?: string;
 }
 
 /**
@@ -25,20 +28,20 @@ export function validate(
   let suspects = patches.filter(({ path }) => path !== undefined);
   /** Applies Orrery's patches and the first suspects. */
   const attempt = (count: number) => {
-    const chosen = suspects.slice(0, count);
-    const list = patches.filter((patch) => patch.path === undefined || chosen.includes(patch));
+    const chosen = new Set(suspects.slice(0, count));
+    const list = patches.filter((patch) => patch.path === undefined || chosen.has(patch));
     const contents = merge(list).map(({ content }) => content);
     return generate(generation, contents);
   };
   for (;;) {
-    const { text, error, isUnchecked = text === undefined } = attempt(suspects.length);
-    if (error === undefined) return { text, problems, isSkipped: isUnchecked };
+    const { text, error, failure, isUnchecked = text === undefined } = attempt(suspects.length);
+    if (error === undefined) return { text, problems, isSkipped: isUnchecked, ...(failure && { failure }) };
     // A patch can be incomplete until a later one is applied, so only the reasons of the whole list count.
-    const reasons = reasonsIn(error);
+    const reasons = new Set(reasonsIn(error));
     let [low, high] = [0, suspects.length];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if (reasonsIn(attempt(middle).error).some((reason) => reasons.includes(reason))) high = middle;
+      if (reasonsIn(attempt(middle).error).some((reason) => reasons.has(reason))) high = middle;
       else low = middle + 1;
     }
     const culprit = suspects[high - 1];
@@ -48,7 +51,8 @@ export function validate(
     const { error: alone = "" } = generateAsWritten(generation, [culprit.content]);
     const own = /error parsing config/.test(alone) ? alone : (attempt(high).error ?? "");
     const refusals = refusalsIn(own, patchText(culprit.content));
-    problems.push(...refusals.map((refusal) => problemOf(culprit, refusal, generation.role)));
+    const found = refusals.map((refusal) => problemOf(culprit, refusal, generation.role));
+    problems.push(...firstProblems(found, culprit.path));
     suspects = suspects.filter((patch) => patch !== culprit);
   }
 }

@@ -2,7 +2,7 @@
  * Generates and validates a machine configuration with `talosctl`, as the program and the node will.
  * The JSON schema of Talos is not enough, because it covers neither deprecated keys, cross-field rules nor merging.
  */
-import { spawnSync } from "node:child_process";
+import { type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { secretReference } from "../../config/secret-text.ts";
 import { parseAll } from "../../config/unique-keys.ts";
 import { sha256 } from "../../util/checksums.ts";
 import { suitableTalosctl, talosctlPath } from "../../util/required-tools.ts";
-import { canStartTools, toolEnvironment } from "../../util/run-tool.ts";
+import { canStartTools, reasonOf, ToolError, toolEnvironment } from "../../util/run-tool.ts";
 import { translated } from "./forms/translate.ts";
 import { documentForm, hasDocuments, olderForm } from "./forms/versions.ts";
 import type { Plain } from "./patches/stack-patches.ts";
@@ -28,7 +28,7 @@ export interface Generation {
   kubernetes: string;
 }
 
-/** Has no property if no `talosctl` could generate it, and under mocks. */
+/** Result of `talosctl`. It is empty under mocks, and if no installed version supports the configuration. */
 interface Generated {
   /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
   text?: string;
@@ -36,21 +36,36 @@ interface Generated {
   error?: string;
   /** Whether no suitable `talosctl` has validated the text. @default false */
   isUnchecked?: true;
+  /** Why `talosctl` has not finished, such as a timeout. The patches can still be valid. @default none */
+  failure?: string;
 }
+
+const timeoutSeconds = 30;
 
 // Cached because several plans in one process check the same configuration.
 const known = new Map<string, Generated>();
 let secrets: string | undefined;
 
 export function generate(generation: Generation, patches: readonly Plain[]): Generated {
-  return generateAsWritten(generation, inForm(generation, patches));
+  try {
+    return generateAsWritten(generation, inForm(generation, patches));
+  } catch (error) {
+    if (error instanceof ToolError) return { failure: error.message };
+    throw error;
+  }
 }
 
-/** Returns patches in the form of the configuration. Up to Talos 1.13, there is only one. */
+/**
+ * Translates patches to the form of the configuration: older keys or documents. Up to Talos 1.13, there is only one form.
+ * @throws ToolError if `talosctl` does not finish, because the result would lack the defaults that it generates
+ */
 export function inForm(generation: Generation, patches: readonly Plain[]): readonly Plain[] {
   if (!hasDocuments(generation.talos) || patches.length === 0) return patches;
-  const plain = (format: string) =>
-    parseAll(generateAsWritten({ ...generation, format }, []).text ?? "").map((each) => each.toJS());
+  const plain = (format: string) => {
+    const { text, failure } = generateAsWritten({ ...generation, format }, []);
+    if (text === undefined && failure) throw new ToolError(failure);
+    return parseAll(text ?? "").map((each) => each.toJS());
+  };
   return translated(patches, { ...generation, plain });
 }
 
@@ -98,17 +113,28 @@ function generateIn(folder: string, generation: Generation, patches: string[]): 
     return name;
   };
   // Later versions have an RSA key for service accounts, which takes seconds to generate.
-  if (!secrets && talosctl(program, ["gen", "secrets", "--talos-version", "v1.6"], folder).status !== 0) return {};
+  const created = secrets ? undefined : talosctl(program, ["gen", "secrets", "--talos-version", "v1.6"], folder);
+  if (created && created.status !== 0) return suitable ? failureOf(created) : {};
   secrets ??= readFileSync(join(folder, "secrets.yaml"), "utf8");
   const files = patches.map((patch, index) => write(`patch-${index}.yaml`, patch));
   const args = generationArguments(generation, write("secrets.yaml", secrets), files);
   const generated = talosctl(program, args, folder);
-  if (generated.status !== 0) return !generated.error && suitable ? { error: generated.stderr } : {};
+  if (generated.status !== 0 && !suitable) return {};
+  if (generated.status === null) return failureOf(generated);
+  if (generated.status !== 0) return { error: generated.stderr };
   const text = generated.stdout;
   if (!suitable) return { text, isUnchecked: true };
   const validated = talosctl(program, ["validate", "--mode", "metal", "--config", write("machine.yaml", text)], folder);
-  if (validated.error) return { text, isUnchecked: true };
+  if (validated.status === null) return { text, isUnchecked: true, ...failureOf(validated) };
   return validated.status === 0 ? { text } : { text, error: validated.stderr };
+}
+
+function failureOf({ error, signal, stderr }: SpawnSyncReturns<string>): Pick<Generated, "failure"> {
+  const isTimeout = (error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT";
+  if (isTimeout) return { failure: `talosctl did not finish within ${timeoutSeconds} seconds` };
+  return {
+    failure: `talosctl failed: ${error?.message ?? (signal ? `it was killed by ${signal}` : reasonOf(stderr))}`,
+  };
 }
 
 function inFolder<T>(work: (folder: string) => T): T {
@@ -124,7 +150,7 @@ function talosctl(program: string, args: string[], cwd: string) {
   return spawnSync(program, args, {
     cwd,
     encoding: "utf8",
-    timeout: 30_000,
+    timeout: timeoutSeconds * 1000,
     maxBuffer: 2 ** 27,
     env: toolEnvironment(),
   });

@@ -102,9 +102,12 @@ export function checkCandidates(
     if (patches.every(({ path }) => path === undefined)) return [];
     const shape = shapeOf(candidate);
     if (!generated.has(shape)) {
-      const { text, problems, isSkipped } = validate(generation, patches, (list) => merge(list, candidate.role));
-      const message = `${skippedPatchCheck}, because talosctl ${generation.talos} is not installed`;
-      if (isSkipped) findings.push({ path: "", message, hint: `run \`${orrery("setup")}\``, isWarning: true });
+      const { text, problems, isSkipped, failure } = validate(generation, patches, (list) =>
+        merge(list, candidate.role),
+      );
+      const message = `${skippedPatchCheck}, because ${failure ?? `talosctl ${generation.talos} is not installed`}`;
+      const hint = failure ? "run the command again" : `run \`${orrery("setup")}\``;
+      if (isSkipped) findings.push({ path: "", message, hint, isWarning: true });
       findings.push(...problems, ...patches.filter(isWritten).flatMap(patchWarnings));
       const documents = text === undefined ? undefined : parseAll(text).map((each) => each.toJS());
       generated.set(shape, documents && folded(documents));

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { talosctlProblem } from "../../../../src/program/guards/nodes/missing-talosctl.ts";
+import { nodeConfiguration } from "../../../../src/talos/config/node-configuration.ts";
 import { validate } from "../../../../src/talos/config/talos-validation.ts";
 import { generate } from "../../../../src/talos/config/talosctl-generate.ts";
 import { talosctlPath } from "../../../../src/util/required-tools.ts";
@@ -38,9 +39,9 @@ describe("a configuration for a Talos version whose talosctl is not installed", 
   describe("with another talosctl on the PATH", () => {
     const { PATH } = process.env;
     let folder: string;
-    function putOnPath(version: string): void {
+    function putOnPath(version: string, first = ""): void {
       folder = mkdtempSync(join(tmpdir(), "orrery-test-"));
-      const script = `#!/bin/sh\n[ "$1" = version ] && echo Talos ${version} && exit\nexec ${talosctlPath("v1.14.1")} "$@"\n`;
+      const script = `#!/bin/sh\n[ "$1" = version ] && echo Talos ${version} && exit\n${first}\nexec ${talosctlPath("v1.14.1")} "$@"\n`;
       writeFileSync(join(folder, "talosctl"), script, { mode: 0o755 });
       process.env.PATH = [folder, PATH].join(delimiter);
     }
@@ -52,6 +53,27 @@ describe("a configuration for a Talos version whose talosctl is not installed", 
     it("is checked and deployed with another patch of its minor version", () => {
       putOnPath("v1.98.3");
       assert.deepEqual([validated("v1.98.0"), talosctlProblem("v1.98.0")], [[true, false], undefined]);
+    });
+
+    const failure = "talosctl failed: it was killed by SIGKILL";
+    for (const [talos, step] of [
+      ["v1.97.0", "--config-patch-worker"],
+      ["v1.96.0", "validate"],
+    ]) {
+      it(`is not refused if talosctl is killed, but skipped with the reason: ${step}`, () => {
+        putOnPath(talos, `case " $* " in *" ${step} "*) kill -9 $$;; esac`);
+        const patch = { path: "machine.patches[0]", content: { machine: { env: { A: "b" } } } };
+        const result = validate({ ...generation, talos }, [patch], (patches) => patches);
+        assert.deepEqual([result.problems, result.isSkipped, result.failure], [[], true, failure]);
+      });
+    }
+
+    it("is not generated for a node without the defaults that a killed talosctl should have provided", async () => {
+      putOnPath("v1.95.0", 'case " $* " in *" --config-patch-worker "*) ;; *" config "*) kill -9 $$;; esac');
+      const older = { ...generation, talos: "v1.95.0", format: "v1.13" };
+      const patch =
+        "{ apiVersion: v1alpha1, kind: KubeletConfig, defaultRuntimeSeccompProfileEnabled: true, other: 1 }";
+      await assert.rejects(nodeConfiguration(older, {}, [patch]), { message: failure });
     });
 
     it("is only deployed with an earlier minor version if the provider generates it", () => {
