@@ -1,4 +1,4 @@
-/** Reads the charts and manifests that own add-ons name as folders and files, so that the plan contains them. */
+/** Reads the local charts and manifest files of custom add-ons, so that the plan contains their content. */
 
 import { type ClusterAddon, chartName, chartVersion, type LocalChart } from "./addons.ts";
 import { isObject } from "./is-object.ts";
@@ -14,7 +14,10 @@ export type ChartReader = (name: string) => ChartFolder;
 
 type Addons = Record<string, boolean | ClusterAddon>;
 
-/** Returns the add-ons of a cluster, those of all its downstream clusters and those of each one, with their paths. */
+/**
+ * Returns each `addons` object of a stack file with its path: the cluster's own, the common one of its downstream
+ * clusters, and that of each downstream cluster.
+ */
 export function addonLists(cluster: unknown): { keys: string[]; addons: Addons }[] {
   const names = Object.keys(valueAt(cluster, ["downstream", "clusters"]) ?? {});
   return [[], ["downstream"], ...names.map((name) => ["downstream", "clusters", name])].flatMap((parent) => {

@@ -1,3 +1,4 @@
+/** Reads one stack file with the patches and charts that it refers to, and returns its settings and its problems. */
 import { existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -26,9 +27,9 @@ interface CheckedFile {
   problems: Problem[];
   /** Set instead of a problem if the file only has Pulumi's own settings: a program can define its cluster. */
   missingCluster?: Problem;
-  /** Folders with charts that it names, by their paths in its folder. @default none */
+  /** Chart folders that the stack file refers to, by their paths relative to it. @default none */
   chartFolders?: Map<string, ChartFolder>;
-  /** Files with patches or manifests that it names, by their paths in its folder. @default none */
+  /** Patch and manifest files that the stack file refers to, by their paths relative to it. @default none */
   patchFiles?: Map<string, ReturnType<PatchReader>>;
 }
 
@@ -63,7 +64,7 @@ function checkCached(path: string, file: string): CheckedFile {
     );
   const yaml = readYaml(text);
   const asWritten = check(yaml);
-  // The join only changes the messages of a refused file, and never whether a file is valid.
+  // Joining a secret that YAML has split at a comma only changes the messages, and never whether the file is valid.
   const rejoined =
     asWritten.problems.length > 0 && yaml.content !== undefined ? readYaml(text, joinSplitSecrets) : yaml;
   const joined = isDeepStrictEqual(rejoined.content, yaml.content) ? asWritten : check(rejoined);
@@ -147,7 +148,10 @@ function checkYaml(yaml: YamlText, file: string, readPatch: PatchReader, readCha
   return { problems };
 }
 
-/** Names a key such as `orery:cluster`. It does not make the file invalid, because another program can own that key. */
+/**
+ * Returns a hint for a misspelled key such as `orery:cluster`. The key is not an error, because another program can own
+ * it.
+ */
 function typoHint(config: Record<string, unknown>, wanted: string): string | undefined {
   const typo = Object.keys(config).find((key) => distance(key, wanted) <= 2);
   return typo && `did you mean ${wanted} instead of ${typo}?`;
@@ -174,7 +178,7 @@ function missingObject(content: unknown, config: Record<string, unknown>, file: 
   return { file, path: "config", message: `${wanted} is missing`, hint: misplaced(content, config) };
 }
 
-/** Returns the problem of an object next to `config`, or of a key with another spelling. */
+/** Returns a hint if `orrery:cluster` or `orrery:shared` is outside of `config`, or is spelled differently. */
 function misplaced(content: Record<string, unknown>, config: Record<string, unknown>): string | undefined {
   const keys = [clusterKey, sharedKey];
   const beside = keys.find((key) => key in content);
@@ -218,7 +222,9 @@ export function exposedSecret(key: string, file: string): Problem {
   return { file, path: key, message: "is a secret in plain text", hint };
 }
 
-/** The plan of a cluster also finds the secrets of its add-ons, which can have any name. */
+/**
+ * Returns whether a key has a plain-text secret. Add-on secrets can have any name, so the cluster's plan checks those.
+ */
 function hasPlainSecret(name: string, value: unknown): boolean {
   if (/^(routerKey|backupSecretKey(-.+)?)$/.test(name)) return true;
   return leavesOf(value, [name]).some(({ leaf, path }) =>
@@ -231,7 +237,7 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
   return Object.entries(config).flatMap(([written, value]): Problem[] => {
     const key = withoutNamedSecret(written);
     if (key === sharedKey || key === clusterKey || (isObject(value) && "secure" in value)) return [];
-    // Any namespace counts, because Pulumi gives a key without one that of the project.
+    // The namespace is ignored, because Pulumi prefixes a key that has no namespace with the project's name.
     const name = key.replace(/^.*:/, "");
     // Elsewhere, a URL without a token in its path can be the user's own, such as that of a dashboard.
     const isOwnUrl = !key.startsWith(`${namespace}:`) && !/^https?:\/\/[^/]+\/.*\w{20}/.test(String(value));

@@ -24,7 +24,7 @@ export const sharedKey = `${namespace}:shared`;
 export const clusterKey = `${namespace}:cluster`;
 
 export interface Checked<T> {
-  /** If there are problems, only use it to find more of them. */
+  /** The parsed settings. If there are problems, invalid values are omitted, so only use it to find more problems. */
   config?: T;
   problems: Problem[];
 }
@@ -94,7 +94,7 @@ function check<S extends z.ZodType>(
   return { config: withoutPrototypes(indexedPart(schema, value)), problems: hinted };
 }
 
-/** Objects with names from the user as keys. */
+/** Settings whose keys are names that the user chooses, such as host names. */
 const lookedUp = [
   ...["releases", "routers", "proxmox.hosts", "proxmox.storages", "proxmox.pciMappings", "proxmox.usbMappings"],
   ...["overrides", "workers", "addons", "downstream.clusters", "downstream.addons"],

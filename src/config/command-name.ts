@@ -26,7 +26,7 @@ const withoutFolder = ["completion"];
 /** Commands that run the program. Only Pulumi can run every program with a `Cluster`, such as an inline one. */
 const pulumiVerbs = ["up", "preview", "destroy"];
 
-/** Commands that write the settings of a cluster, which they cannot do in a program. */
+/** Commands that edit a cluster's stack file. They cannot edit a cluster that is defined in code. */
 const editingVerbs = ["import", "upgrade"];
 
 /** Returns the Orrery CLI as the user calls it: `npx orrery`, or `orrery` if it is on the PATH. */
@@ -60,8 +60,8 @@ function needsPulumi(stack: string): boolean {
 }
 
 /**
- * Returns a command in backticks that plans the cluster, and that Pulumi has no equivalent of. If it does not work for a
- * `Cluster` with arguments, the step that must come first follows it.
+ * Returns an Orrery command in backticks that plans the cluster and has no equivalent in Pulumi. If the command cannot
+ * edit a cluster that is defined in code, a note tells the user to move the settings to the stack file first.
  */
 export function stackFileCommand(words: string, stack?: string): string {
   const first = ` (first move the arguments of Cluster to the stack file: ${programCommandsPage})`;

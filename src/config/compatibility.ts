@@ -1,3 +1,5 @@
+/** Compares versions, and defines which versions of Talos, Kubernetes and Cilium work together. */
+
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
 import { talosMinors } from "./talos-versions.ts";

@@ -1,4 +1,7 @@
-/** Programs of users read the default of `ntpServers`, but new nodes must not get it: a named server disables NTS. */
+/**
+ * The default of `ntpServers`, which users' programs can read. It must not be written to the configuration of new
+ * nodes, because Talos disables NTS if a server is set.
+ */
 export const defaultTimeServer = "time.cloudflare.com";
 
 const defaults = new WeakSet<string[]>();

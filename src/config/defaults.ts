@@ -1,6 +1,6 @@
 /** The names that `defaults` and `imageTags` of a release accept. */
 
-/** The released defaults, the oldest first. Each has the name of the version of Orrery that has proposed it. */
+/** The released sets of default chart and image versions, oldest first. Each is named after its Orrery version. */
 export const defaultsVersions = ["v1.4", "v1.5", "v1.6", "v1.7", "v1.8", "v2.0", "v2.1"] as const;
 
 /** The defaults of the source code, which can change with each commit. Orrery never offers them. */
@@ -10,12 +10,14 @@ export const allDefaults = [...defaultsVersions, nextDefaults] as const;
 
 export type Defaults = (typeof allDefaults)[number];
 
-/** Those of every site that was deployed before a release could name them. */
+/** The defaults of sites that were deployed before releases had the setting `defaults`. */
 export const oldestDefaults: Defaults = defaultsVersions[0];
 
 export const newestDefaults: Defaults = defaultsVersions.at(-1) as Defaults;
 
-/** Reads a name that Orrery has stored. A later Orrery can have written it, and the newest defaults come closest to that. */
+/**
+ * Parses a stored name of defaults. An unknown name comes from a newer Orrery, so the newest defaults are the closest.
+ */
 export function storedDefaults(name: unknown): Defaults {
   return allDefaults.find((each) => each === name) ?? newestDefaults;
 }

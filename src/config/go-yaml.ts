@@ -1,6 +1,7 @@
 /**
- * Writes YAML for programs in Go, so that text stays text. Their libraries read more unquoted values as numbers and dates
- * than either version of YAML does. Only those get quotes, because another text can replace machines or restart pods.
+ * Writes YAML that Go programs such as Talos read without changing the type of a string. Go's libraries read more
+ * unquoted values as numbers and dates than either YAML version does. Only these strings are quoted, because any other
+ * change to the output can replace machines or restart pods.
  * Source: go.yaml.in/yaml, v2.4.4 and v4.0.0-rc.6: `resolve`.
  */
 import { Document, type Scalar, type ToStringOptions, visit } from "yaml";
@@ -11,7 +12,10 @@ const needsEscape = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 const date = /^\d{4}-\d\d?-\d\d?($|[Tt]\d\d?:\d\d?:\d\d?([.,]\d+)?(Z|[-+]\d\d:\d\d)$| +\d\d?:\d\d?:\d\d?([.,]\d+)?$)/;
 const number = /^[-+]?(0x[\da-f]+|0o[0-7]+|0b[-+]?[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i;
 
-/** Go rejects a block whose first line with content starts with a tab, and loses the spaces in one without content. */
+/**
+ * Matches strings that cannot be block scalars: Go rejects a block whose first non-empty line starts with a tab, and
+ * drops the spaces of a block that only has white space.
+ */
 const awkwardBlock = /^(?=[\s\S]*\n)(\n*\t|\s*$)/;
 
 /** Returns whether Go reads an unquoted text as a date, a number or a merge key. */

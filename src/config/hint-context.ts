@@ -31,11 +31,11 @@ interface HintedStack {
   site?: HintedSite;
   /** Position at which the program creates its `Cluster`. @default that of the surrounding stack */
   call?: Position;
-  /** Whether the run is that of another stack. @default false */
+  /** Whether the current run deploys another stack, and only checks this stack's settings. @default false */
   isForeign?: boolean;
 }
 
-/** A variable, so that it also applies to the programs that the engine and `exec` start. */
+/** The invocation is kept in an environment variable, so that programs started by the engine or `exec` inherit it. */
 const variable = "ORRERY_HINTS";
 
 /** Several stacks can run in one process. */

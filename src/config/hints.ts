@@ -48,7 +48,7 @@ function quoteHint(written: string, schemas: readonly z.core.$ZodType[]): string
   return `write it in quotes: "${written}"`;
 }
 
-/** Numbers in quotes, and sizes and durations with a unit. */
+/** Returns a hint for a string that should be a number, such as a quoted number, or a size or duration with a unit. */
 function numberHint(key: string, found: unknown): string | undefined {
   if (typeof found !== "string" || found.trim() === "") return undefined;
   if (Number.isFinite(Number(found))) return "write it without quotes";
@@ -74,7 +74,7 @@ function numbersIn(text: string): string | undefined {
   return Array.from({ length: last - first + 1 }, (_, index) => first + index).join(", ");
 }
 
-/** Other values instead of a list. */
+/** Returns a hint for a value that should be a list. */
 function entriesHint(found: unknown): string {
   const range = typeof found === "string" ? numbersIn(found) : undefined;
   if (range) return `write [${range}]`;
@@ -82,7 +82,7 @@ function entriesHint(found: unknown): string {
   return isDashed ? "begin each entry with a dash and a space" : "write it as a list, even with one entry";
 }
 
-/** Lists instead of objects: names such as those of add-ons, `key=value`, and objects with a name. */
+/** Returns a hint for a list that should be an object: a list of names, of `key=value`, or of objects with a name. */
 function listHint(found: readonly unknown[], schemas: readonly z.core.$ZodType[]): string | undefined {
   const accepts = (value: unknown) =>
     schemas.some((schema) => {
@@ -111,7 +111,10 @@ function countHint(schemas: readonly z.core.$ZodType[], found: unknown): string 
   return knownKeys(pools).includes("count") ? `write { wk: { count: ${found} } }, which names a pool` : undefined;
 }
 
-/** Text or a boolean instead of an object: `vlan` for `{ mode: vlan }`, and `true` for `{ enabled: true }`. */
+/**
+ * Returns a hint for a string or boolean that should be an object: `vlan` for `{ mode: vlan }`, or `true` for `{
+ * enabled: true }`.
+ */
 function shortHint(schemas: readonly z.core.$ZodType[], found: unknown): string | undefined {
   if (typeof found === "string" && /^\s*\{|\n/.test(found)) return "remove the | or the quotes, which make it text";
   const [, name = ""] = String(found).match(/^(\w+):\S/) ?? [];

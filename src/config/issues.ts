@@ -140,7 +140,7 @@ function wrongType(at: Found, expected: string, schemas: Schemas): Problem {
   return { ...shown, message: `must be ${wanted}`, allowed: range, hint };
 }
 
-/** Omits a text in the place of keys and values. A secret under a wrong key looks like that, whatever its name is. */
+/** Drops the value if a string was found instead of an object, because it can be a secret under a misspelled key. */
 function withoutText(at: Found): Found {
   const isHarmless = typeof at.value !== "string" || at.value === "" || booleanHint(at.value) !== undefined;
   return isHarmless ? at : { path: at.path };
@@ -153,7 +153,7 @@ function wrongChoice(at: Found, choices: string[]): Problem {
   if (typeof found === "number" && choices.includes(String(found))) {
     return { ...at, message: "must be text", hint: `write it in quotes: "${found}"` };
   }
-  // A similar version would downgrade what a colleague has raised.
+  // For a version from a newer Orrery, suggesting a similar one would undo a colleague's upgrade.
   const isNewer =
     /^v\d+\.\d+$/.test(String(found)) &&
     choices.every((each) => each.localeCompare(String(found), "en", { numeric: true }) < 0);
@@ -180,7 +180,7 @@ function wrongUnion(
   );
   const [only] = fitting;
   if (only && fitting.length === 1) return translateInner(only);
-  // Of several options for keys and values, the first one that knows the keys is meant.
+  // If several branches of the union are objects, the first one that recognizes all keys is reported.
   const objects = fitting.filter((branch) =>
     branch.every(({ code, path }) => path.length > 0 || code === "unrecognized_keys"),
   );

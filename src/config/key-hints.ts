@@ -87,7 +87,7 @@ export function keyHint(
 const ownStackHint =
   "machines of Cluster API do not support it; use a cluster with its own stack: docs/clusters.md#add-a-cluster";
 
-/** Returns whether a key is one that only the nodes of other clusters have. */
+/** Returns whether a key under `downstream` is a node setting that only clusters with their own stack support. */
 function needsOwnStack(root: z.core.$ZodType, path: readonly PropertyKey[], key: string): boolean {
   const isOfMachines = /^downstream\.(network|clusters\.[^.]+(\.(network|controlPlanes|workers\.[^.]+))?)$/.test(
     path.join("."),
@@ -97,7 +97,7 @@ function needsOwnStack(root: z.core.$ZodType, path: readonly PropertyKey[], key:
   return isOfOthers && !placesOf(root, key).some((place) => place.startsWith("downstream"));
 }
 
-/** An entry next to its object: the add-on `argocd` next to `addons`. */
+/** Returns a hint for an entry that is not indented far enough, such as the add-on `argocd` next to `addons`. */
 function entryHint(schemas: readonly z.core.$ZodType[], key: string, found: unknown): string | undefined {
   // Other switches, such as `backup: true`, are not add-ons.
   if (found === true)

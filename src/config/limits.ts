@@ -5,13 +5,13 @@ import type { Problem } from "./problem.ts";
 
 export const limits = {
   fileBytes: 8 * 2 ** 20,
-  /** More than a patch, which can be written as text and has its own message. */
+  /** Higher than the limit of a patch, so that an inline patch that is too large gets its more specific message. */
   valueCharacters: 4 * 2 ** 20,
-  /** YAML allows no longer key without a question mark. */
+  /** YAML only allows longer keys in the explicit `? key` syntax. */
   keyCharacters: 1000,
   entries: 2000,
   depth: 64,
-  /** Parts of the YAML syntax, each of which needs a few hundred bytes of memory. A usual line has about six. */
+  /** Lexer tokens, each of which needs a few hundred bytes of memory. A typical line has about six. */
   tokens: 2_000_000,
   /** The library searches all anchors and aliases for each alias. */
   aliases: 2000,

@@ -1,6 +1,6 @@
 /**
- * Writes and reads the `file:line:column` in messages. A problem can reach its reader as text, through the engine, so JSON
- * documents and annotations get their locations from that text.
+ * Writes and parses the `file:line:column` in messages. Pulumi's engine only passes a problem on as text, so JSON
+ * output and CI annotations extract the location from that text.
  */
 import { existsSync, realpathSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
@@ -15,7 +15,10 @@ export interface LocatedMessage extends Location {
   message: string;
 }
 
-/** Returns what precedes the name of a site's file: nothing in its own folder, and the whole path from outside. */
+/**
+ * Returns the path of the site's folder as a prefix for file names. It is relative if the site is in or below the
+ * working directory, and absolute otherwise.
+ */
 function prefix(): string {
   const { folder = "", cwd } = hintedSite() ?? {};
   const path = cwd === undefined ? folder : (pathBelow(cwd, folder) ?? folder);

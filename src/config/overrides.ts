@@ -109,7 +109,7 @@ const overrides: Rule[] = [
   },
 ];
 
-/** Guards that are disabled by default, with what their removal allows. It is an override until it is deployed. */
+/** Opt-in guards, with what removing each one allows. The removal counts as an override until it is deployed. */
 const optionalGuards: Rule[] = [
   { paths: ["protect"], allows: "a destroy of the cluster" },
   { paths: ["after"], allows: "a release that the other cluster has not run" },
@@ -143,7 +143,9 @@ export function guardSettingsOf(config: StackConfig, shared?: SharedConfig): Gua
   return { overrides: settingsOf(overrides), optionalGuards: settingsOf(optionalGuards) };
 }
 
-/** Returns the lines for a reader. They omit the accepted risks that are deployed, which are meant to stay. */
+/**
+ * Formats one line for each override. Accepted risks that are already deployed are omitted, because they are permanent.
+ */
 export function describeOverrides(list: readonly Override[] = []): string[] {
   return list
     .filter(({ setting, isNew }) => isNew !== false || !setting.startsWith("acceptRisks."))

@@ -120,7 +120,7 @@ function parsePatch(text: string, file?: string): Read {
   }
 }
 
-/** A list is a JSON patch, whose operations get their own message later, or a list of documents. */
+/** Flattens lists into documents. A list can also be a JSON patch, whose operations a later check refuses. */
 function documentsIn(contents: unknown[], source: string): Read {
   const documents = contents.flat();
   if (documents.every(isObject)) return { documents };

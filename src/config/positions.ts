@@ -24,8 +24,8 @@ interface Reached {
 const documentsIn = withRecentResults((text) => parseDocuments(text).documents);
 
 /**
- * Returns the position of a wrong value, or else of its key. A missing key has that of its nearest parent, and a value
- * behind an alias or a merge key that of its definition.
+ * Returns the position of an invalid value, or otherwise of its key. A missing key is reported at its nearest parent,
+ * and a value from an alias or a merge key at its anchor.
  * @returns undefined if the problem is not in a file of the folder
  */
 export function positionOf(problem: Problem, folder: string): Position | undefined {
@@ -47,7 +47,7 @@ function textOf(folder: string, file: string): string | undefined {
     const path = join(folder, file);
     return statSync(path).isFile() ? readText(path) : undefined;
   } catch (error) {
-    // Such a file has one problem, which is at its start.
+    // A file that is too large or not UTF-8 has only that problem, which is reported at line 1.
     return error instanceof EncodingError ? "" : undefined;
   }
 }

@@ -1,3 +1,5 @@
+/** Types that describe a problem in the user's configuration, its location and its fix. */
+
 /** Lines and columns start at 1. */
 export interface Position {
   /** Path in the folder of the stack files. */

@@ -1,3 +1,4 @@
+/** Formats the problems that the checks find in a configuration, and the paths of their settings. */
 import { hasArguments, hintedCall, hintedSite, hintedStack } from "./hint-context.ts";
 import { isObject } from "./is-object.ts";
 import { leavesOf } from "./leaf-values.ts";
@@ -84,7 +85,10 @@ function sentence(problem: Problem, parts: string[]): string {
 
 export const argumentsPlace = "arguments of Cluster";
 
-/** Planners locate all settings of a cluster in its stack file, even if they are the arguments of a `Cluster`. */
+/**
+ * Returns the file and path to show for a problem. Planners always name the stack file, even if the settings are the
+ * arguments of a `Cluster` in code.
+ */
 function placeOf({ file = "", path }: Problem): [file: string, path: string] {
   const key = "orrery:cluster";
   const [, stack] = /^Pulumi\.(.+)\.yaml$/.exec(file) ?? [];

@@ -6,7 +6,7 @@ export function keysIn(keys: PublicKeys = []): string[] {
   return [...new Set([keys].flat().flatMap((each) => each.split(",")))].sort();
 }
 
-/** Returns a text that is equal for the same keys. That of a single key is the key. */
+/** Returns the sorted keys as comma-separated text, so that equal sets of keys have the same text. */
 export function keysText(keys: PublicKeys): string {
   return keysIn(keys).join(",");
 }

@@ -1,4 +1,7 @@
-/** The secret keys of a stack file. A plan only has those of its enabled add-ons, because they depend on the settings. */
+/**
+ * The names of all secret keys that a stack file can have. A plan cannot provide this list, because it only has the
+ * keys that its enabled add-ons need with their settings.
+ */
 import { leavesOf } from "./leaf-values.ts";
 
 const secretKeys = new Set([

@@ -1,6 +1,7 @@
 /**
- * The names that indicate a secret, for stack files, previews, imports and support bundles. Each level includes the one
- * before it. A wrong guess at the first level refuses a valid stack file, so new names belong to the later ones.
+ * Recognizes secrets by the names of their keys, in stack files, previews, imports and support bundles. The patterns go
+ * from `certain` to `possible`, and each level includes the one before it. A false positive in `certain` refuses a
+ * valid stack file, so add new names to the later patterns.
  */
 
 const certain =
@@ -8,7 +9,7 @@ const certain =
 
 const likely = /token|secret[-_]?(id|key)|(api|auth|access|license)[-_]?key|(client|role)[-_]?id/i;
 
-/** `authoritySecret` and `existingSecret` have the name of a Secret. */
+/** Excludes `authoritySecret` and `existingSecret`, whose values are only the names of Kubernetes Secrets. */
 const likelyEnd =
   /((?<!authority|existing)secret|credentials?|(?<!by|com)pass|passwd|passphrase|private-?key|pwd|psk|ticket|signature|_key(_id)?)$/i;
 

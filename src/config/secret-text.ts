@@ -1,3 +1,4 @@
+/** Detects and hides plain-text secrets in the user's values, and resolves `${secret:name}` references. */
 import { canContainSecret, isSecretName } from "./secret-names.ts";
 /** Matches `${secret:registryPassword}`: the value of the flat key `orrery:registryPassword`. */
 export const secretReference = /\$\{secret:([A-Za-z][\w-]*)\}/g;

@@ -24,7 +24,7 @@ export function unknownName(path: string, name: string, what: string, known: rea
   return [{ path, value: name, message: `${what} does not exist`, allowed, hint: suggestion(name, known) }];
 }
 
-/** Settings that concern Proxmox VE, without its hosts. */
+/** Reports settings that need Proxmox VE, for a site without `proxmox.hosts`. */
 function proxmoxProblems({ sdn, firewall }: SharedConfig): Problem[] {
   const paths = [...(sdn ? ["sdn"] : []), ...(firewall.enabled ? ["firewall.enabled"] : [])];
   return paths.map((path) => ({ path, message: "needs the hosts of Proxmox VE", hint: "add proxmox.hosts" }));
@@ -105,7 +105,7 @@ function groupProblems({ proxmox, sdn }: SharedConfig): Problem[] {
   ];
 }
 
-/** Settings with which hosts would lose their connections. */
+/** Reports settings that would cut off the hosts' connections. */
 function accessProblems({ proxmox, sdn, firewall }: SharedConfig): Problem[] {
   const hosts = Object.values(proxmox.hosts);
   const isClosed = firewall.enabled && (firewall.inputPolicy ?? "ACCEPT") !== "ACCEPT";
@@ -182,7 +182,10 @@ function imageProblems(release: Release, path: Path): Problem[] {
   });
 }
 
-/** Requires images, because the imager looks up none. The stack `shared` warns of those without a digest. */
+/**
+ * Reports extensions without an image, which the imager cannot look up, or with an invalid digest. For a missing
+ * digest, the stack `shared` only warns.
+ */
 function digestProblems(release: Release, path: Path): Problem[] {
   const official = release.extensions.map(({ image }, index) => ({ at: path("extensions", index, "image"), image }));
   const custom = release.customExtensions.flatMap(({ enabled, image }, index) =>

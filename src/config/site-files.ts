@@ -1,4 +1,4 @@
-/** Files and folders next to a stack file that it names. */
+/** Validates the relative paths in a stack file, and reads the local Helm charts that it refers to. */
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { isAbsolute, join, matchesGlob, posix } from "node:path";

@@ -49,7 +49,10 @@ function macAddress(address: string): string {
   return isKnown ? (address.toLowerCase().match(/[0-9a-f]{2}/g) ?? []).join(":") : address;
 }
 
-/** A number keeps its digits: `1.30` is not `1.3`. Behind an alias, only whole numbers are known to do so. */
+/**
+ * Converts a boolean or a number to text, with the digits as written: `1.30` is not `1.3`. The original text of an
+ * alias is unknown, so there only integers are converted.
+ */
 function asText(value: unknown, written: string | undefined): unknown {
   if (typeof value === "boolean") return String(value);
   if (typeof value !== "number") return value;

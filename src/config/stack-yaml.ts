@@ -13,12 +13,16 @@ import { parseDocuments, repeatedKeys } from "./yaml-documents.ts";
 import { documentContent } from "./yaml-errors.ts";
 
 /**
- * The CLI shortens text with several lines that starts with white space, or fails on it, in any style. In a working copy,
- * such a text starts with this mark. The program reads its settings from the file, and not through the CLI.
+ * The Pulumi CLI truncates or rejects a multi-line string that starts with white space, in any style. Orrery's working
+ * copy of a stack file therefore prefixes such strings with this mark. The program reads its settings from the file,
+ * and not through the CLI.
  */
 const mark = "(orrery:text)";
 
-/** A command reads all files in each of its phases: of each of 255 stacks, the file, that without secrets, and the copy. */
+/**
+ * Cache size. Each phase of a command reads all stack files again, and each of up to 255 stacks has three texts: its
+ * file, the file without secrets, and the working copy.
+ */
 const cachedTexts = 3 * 255;
 
 interface ParsedStackFile {
@@ -43,7 +47,8 @@ export function withoutMarks(text: string): string {
 }
 
 /**
- * Returns the content of a stack file. Merge keys are resolved: written again, they would be keys like others.
+ * Returns the content of a stack file. Merge keys are resolved, because `<<` would become an ordinary key when the
+ * content is written again.
  * @throws Error without any part of the text
  */
 export function parseStackYaml(source: string): ReturnType<typeof documentContent> {

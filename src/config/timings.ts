@@ -3,7 +3,7 @@
  * them with the decisions of `src/operations/configuration` and `src/proxmox`, which name their sources.
  */
 
-/** The answers, in the order of the manual. */
+/** The times at which a change can take effect, in the order in which the docs list them. */
 export const timings = {
   immediately: "during `up`, while the node runs",
   reboot: "`up` drains and reboots the node",
@@ -20,7 +20,7 @@ export const timings = {
 
 export type Timing = keyof typeof timings;
 
-/** A setting, and the case to which the answer applies if it has several. */
+/** A setting, with the condition for this timing if the setting has several timings. */
 export type TimedSetting = string | [setting: string, when: string];
 
 type Table = Partial<Record<Timing, TimedSetting[]>>;
@@ -121,7 +121,7 @@ export const patchTimings: Table = {
   ],
 };
 
-/** Returns the answers for a setting; none if the table lacks it. */
+/** Returns the timings of a setting; empty if the table does not list it. */
 export function timingsOf(table: Table, setting: string): Timing[] {
   return (Object.keys(timings) as Timing[]).filter((timing) =>
     table[timing]?.some((each) => [each].flat()[0] === setting),

@@ -12,7 +12,9 @@ export function isTokenId(id: string): boolean {
   return id.lastIndexOf("!") <= 64 && /^[^\s:/]+@[a-z][\w.-]+![a-z][\w.-]+$/i.test(id);
 }
 
-/** The schemas accept more, because a deployed cluster can have such an ID. */
+/**
+ * Reports an invalid token ID. The schemas do not check this, because a deployed cluster can already have such an ID.
+ */
 export function tokenIdProblems(path: string, id: string | undefined): Problem[] {
   const message = "is not a token ID that Proxmox VE accepts";
   return problemIf(id !== undefined && !isTokenId(id), { path, value: id, message, allowed: tokenIdRule });

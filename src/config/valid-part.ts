@@ -6,7 +6,7 @@ import { valueAt } from "./schema-tree.ts";
 /** Maximum number of attempts, each of which removes invalid values. */
 const maxRounds = 4;
 
-/** Key of a valid part with the paths of the list entries that it omits, in the order of their removal. */
+/** Property of a valid part that stores the paths of its omitted list entries, in the order of their removal. */
 const omitted = Symbol("omitted entries");
 
 /**
@@ -39,7 +39,7 @@ export function indexedPart<S extends z.ZodType>(schema: S, value: unknown): z.o
 }
 
 /**
- * Returns problems of an indexed part with the indexes of the file: an entry after an omitted one has moved up.
+ * Restores the original list indexes in the paths of problems, because omitting an entry shifts the later ones.
  * @param key that their paths start with. @default none
  */
 export function withWrittenIndexes(problems: readonly Problem[], part: object | undefined, key = ""): Problem[] {
@@ -73,7 +73,10 @@ function pathsOf(issues: readonly z.core.$ZodIssue[]): PropertyKey[][] {
   return paths.sort((a, b) => b.length - a.length || Number(b.at(-1)) - Number(a.at(-1)) || 0);
 }
 
-/** An add-on of the catalogue with a mistake in its `chart` stays, because others would report it as missing. */
+/**
+ * Narrows an issue of a catalogue add-on to the invalid keys of its `chart`. Removing the whole add-on would make the
+ * add-ons that depend on it report it as missing.
+ */
 function inChart(issue: z.core.$ZodIssue, root: unknown): z.core.$ZodIssue[] {
   const isOwn = ["repository", "path"].some((key) => valueAt(root, [...issue.path, "chart", key]) !== undefined);
   const branches = issue.code === "invalid_union" && !isOwn ? issue.errors : [];

@@ -12,7 +12,7 @@ interface Bounds {
 interface Documents {
   /** Incomplete if `stopped` is set, or if entries are omitted. */
   documents: Document.Parsed[];
-  /** Number of entries that an object or a list with too many has lost, by its offset. */
+  /** Number of entries that were dropped from each oversized object or list, by its offset. */
   omitted: Map<number, number>;
   /** Set if the rest of the text was not parsed. */
   stopped?: TextProblem;

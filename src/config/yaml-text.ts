@@ -1,3 +1,4 @@
+/** Parses the user's stack files, patches and manifests, and turns YAML errors into problems with a line and a hint. */
 import { type Document, isMap, isScalar, type Node, visit, type YAMLError } from "yaml";
 import { describeCharacter, oddCharacters } from "./characters.ts";
 import { firstProblems, type TextProblem } from "./limits.ts";
