@@ -7,8 +7,8 @@ import { isRunning } from "./is-running.ts";
 import { ownProcesses } from "./own-processes.ts";
 
 /**
- * Returns the start of the names of a process's folders. Its checksum proves that Orrery has chosen the name, and that the
- * PID means the same here: containers and hosts can share a temporary folder.
+ * Returns the name prefix of a process's private folders. The checksum proves that Orrery has created the folder on
+ * this host and in this PID namespace, because containers and hosts can share a temporary folder.
  */
 export function folderPrefix(pid: number = process.pid): string {
   return `orrery-${pid}-${sha256(`private folder ${pid} ${processScope()}`).slice(0, 10)}-`;
@@ -33,7 +33,7 @@ export function deleteAbandonedFolders(place: string = tmpdir()): void {
     }
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    // A temporary folder can be missing, or forbid lists.
+    // The temporary folder can be missing or unreadable.
     if (code === "ENOENT" || code === "EACCES") return;
     process.stderr.write(`warning: cannot delete the credentials that a killed run has left in ${place}: ${message}\n`);
   }

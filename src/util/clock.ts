@@ -1,4 +1,4 @@
-/** The clock of all pauses. For a benchmark, the lab sets its own. */
+/** The clock and timers of all waits. The lab replaces them for benchmarks. */
 export const pauses = {
   nowMs: (): number => Date.now(),
   sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),

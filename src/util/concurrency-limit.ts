@@ -1,4 +1,6 @@
-/** Limits the programs that start together. Each needs the processor for its start, and would miss its timeout otherwise. */
+/**
+ * Limits how many child processes start at the same time. Each needs CPU time to start, and could otherwise time out.
+ */
 
 import { availableParallelism } from "node:os";
 import pLimit from "p-limit";
@@ -6,12 +8,12 @@ import { pauses } from "./clock.ts";
 
 export const mostAtOnce = Math.max(8, 2 * availableParallelism());
 
-/** Time after which a program only waits for a node, and makes room for the next one. */
+/** Time after which a process is assumed to be waiting for the network, and releases its slot. */
 const startMs = 2_000;
 
 const limit = pLimit(mostAtOnce);
 
-/** Runs a program when it is its turn. */
+/** Starts a process as soon as a slot is free. */
 export function inTurn<T>(start: () => Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     void limit(async () => {

@@ -1,8 +1,11 @@
-/** Time limit for previews, which often run without access to the nodes, and must not give up on slow ones. */
+/**
+ * An idle timeout for previews. They often run without access to the nodes and must then give up quickly, but must keep
+ * waiting for nodes that are only slow.
+ */
 import { setMaxListeners } from "node:events";
 import { onSuccess, stoppedBy, stopSignal } from "./run-tool.ts";
 
-/** Seconds until the first program must have succeeded, and between two later ones. */
+/** Timeouts in seconds: until the first tool call succeeds, and between later successful calls. */
 const usualLimits = { first: 15, later: 60 };
 
 /**

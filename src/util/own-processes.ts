@@ -1,3 +1,4 @@
+/** Lists the current user's processes with their command lines. */
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { uptime } from "node:os";

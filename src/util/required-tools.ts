@@ -1,3 +1,4 @@
+/** Finds the `talosctl` for a Talos version, and checks that the required tools are installed. */
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";

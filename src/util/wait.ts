@@ -1,3 +1,4 @@
+/** Polls conditions with a timeout, such as the health of a node during a rollout. */
 import { messageOf } from "../model/message.ts";
 import { pauses } from "./clock.ts";
 import { canStartTools, throwIfStopped } from "./run-tool.ts";
@@ -5,7 +6,7 @@ import { canStartTools, throwIfStopped } from "./run-tool.ts";
 /** Seconds between the first polls. Most of what is polled is ready soon. */
 const firstIntervals = [0.25, 0.25, 0.5, 0.5, 1, 1, 1, 2, 2, 3];
 const usualInterval = 5;
-/** For the waits of a rolling change, whose delays add up over all nodes. */
+/** Longest poll interval in seconds during a rollout, where the delays of all nodes add up. */
 const closeInterval = 2;
 
 /** Returns the fixed time between two polls, which the lab sets for its virtual time. */
@@ -43,7 +44,7 @@ export type Unmet =
       summary?: string;
     };
 
-/** A condition that no wait can meet. It ends the wait. */
+/** An error that retrying cannot fix. It ends the wait immediately. */
 export class LastingError extends Error {}
 
 export function describeUnmet(unmet: Unmet): string {
