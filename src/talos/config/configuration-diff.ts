@@ -1,3 +1,4 @@
+/** Parses machine configurations, and finds the paths in which two of them differ. */
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";

@@ -1,3 +1,4 @@
+/** Orrery's own patches for control plane nodes: certificates, the API server, etcd and scheduling. */
 import { podsOnControlPlanes } from "../../model/scheduling.ts";
 import { nodeMasks } from "./node-masks.ts";
 import type { MachinePatch, PatchContext } from "./types.ts";

@@ -1,3 +1,4 @@
+/** Orrery's own patches for disk encryption and user volumes. */
 import type { NodeSettings } from "../../config/index.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { partitionsToEncrypt } from "./partition-encryption.ts";

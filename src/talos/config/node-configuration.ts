@@ -34,9 +34,10 @@ export function nodeConfiguration(
     if (result?.code === 0) return result.stdout;
     const fail = (reason: string) =>
       new ToolError(`cannot generate the machine configurations of ${generation.cluster}: ${reason}`);
-    // One on the PATH can have any version.
+    // A `talosctl` from the PATH can have any version, so its failure is reported as a missing installation.
     if (!result || program === "talosctl") throw fail(`talosctl ${talos} is not installed; run \`${orrery("setup")}\``);
-    // Its messages quote values. The plan has validated the same patches with stand-ins for the secrets.
+    // The error of `talosctl` is not shown, because it can quote secrets. The plan has already validated the same
+    // patches with placeholders for the secrets.
     throw fail("talosctl rejects them; check the values of the secret keys that the patches refer to");
   });
 }

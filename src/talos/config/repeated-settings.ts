@@ -1,4 +1,7 @@
-/** Finds reserved settings in patches that have the value that their nodes get anyway, as in files from other tools. */
+/**
+ * Finds patches that set a reserved setting to the same value that Orrery would set, which is common in patches from
+ * other tools. Such settings are accepted instead of refused.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath } from "../../config/problems.ts";
@@ -25,15 +28,15 @@ import type { PatchContext } from "./types.ts";
 /** Lists whose entries a patch can repeat in any order, or in part. Talos would append them. */
 const sets = /(validSubnets|advertisedSubnets)$/;
 
-/** Documents that no node can do without. */
+/** Kinds of required documents, which a patch can only delete in order to replace them with the older keys. */
 const replacedKinds = /^(Kubelet|Kube(Node|APIServer|ControllerManager|Scheduler|Network)|Resolver)Config$/;
 
-/** Returns the paths of such settings, as the problems of `reserved-settings.ts` have them. */
+/** Returns the paths of the repeated settings, in the format of the problems from `reserved-settings.ts`. */
 export function repeatedSettings(context: PatchContext): Set<string> {
   const { config, facts } = context;
   const common = clusterValues(context);
   const uses = [
-    // These also count without workers.
+    // Worker patches are checked even if the cluster has no workers.
     ...placedPatches("machine.workerPatches", config.machine.workerPatches).flatMap(({ path, content }) =>
       compare(path, content, { ...common, "machine.type": "worker" }),
     ),
@@ -52,7 +55,7 @@ export function repeatedSettings(context: PatchContext): Set<string> {
   return new Set(uses.map(({ path }) => path).filter((path) => !different.has(path)));
 }
 
-/** Returns the paths of such settings in patches that the stack file does not have yet. */
+/** Returns the paths of the repeated settings in patches that are not in the stack file yet. */
 export function repeatedIn(context: PatchContext, node: NodePlan, patches: readonly PlacedPatch[]): string[] {
   const values = { ...clusterValues(context), ...nodeValues(context, node, withOlderKeys(patches)) };
   return patches
@@ -129,8 +132,9 @@ function nodeValues({ facts: { addresses, nodes } }: PatchContext, node: NodePla
 }
 
 /**
- * Removes repeated settings from the patches of the stack file where Talos would double a list, find the host name in two
- * documents, or get a disk beside Orrery's selector. The plan has refused all other values.
+ * Removes the repeated settings from the user's patches that would cause a conflict: duplicate list entries, a host
+ * name in two documents, or an install disk in addition to Orrery's disk selector. The plan has refused all other
+ * values.
  */
 export function withoutRepeats(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
   if (!hasOwnSettings(patches)) return patches;

@@ -20,7 +20,7 @@ interface ReservedSetting {
   isOfDownstream?: boolean;
 }
 
-/** Facts about a cluster that release settings. */
+/** Properties of a cluster that allow its patches to change settings that are otherwise reserved. */
 export interface Freedoms {
   /** Whether the network plugin is not Orrery's Cilium. @default false */
   hasOtherCni?: boolean;

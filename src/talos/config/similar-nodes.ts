@@ -3,7 +3,7 @@ import { sha256 } from "../../util/checksums.ts";
 /** A name, number or address in YAML. */
 const word = /[\w.:/@+=-]+/g;
 
-/** Keys, and values that can decide which other settings a configuration has. */
+/** Matches keys, and the values that can change which other settings Talos generates. */
 const structural = /:$|^(true|false|null|delete|-)$/;
 
 interface Model {

@@ -47,7 +47,7 @@ export function validate(
     const culprit = suspects[high - 1];
     // Orrery's own patches are only invalid for settings whose problems the plan reports.
     if (!culprit) return { problems };
-    // Errors of syntax name keys and lines, which must be those of the patch as it is written.
+    // Syntax errors contain keys and line numbers, so the patch is applied again on its own, as the user wrote it.
     const { error: alone = "" } = generateAsWritten(generation, [culprit.content]);
     const own = /error parsing config/.test(alone) ? alone : (attempt(high).error ?? "");
     const refusals = refusalsIn(own, patchText(culprit.content));

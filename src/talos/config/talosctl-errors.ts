@@ -13,7 +13,7 @@ export type Refusal = Pick<Problem, "path" | "message" | "hint"> & {
   absent?: string;
 };
 
-/** Says which step of `talosctl` failed, or where in its Go types. */
+/** Matches the error prefixes that only name the failed step of `talosctl` or one of its Go types. */
 const preamble =
   /^error parsing config JSON patch: |^failed to generate config bundle: |error patching [a-z ]+: |(error decoding|merge field) .*?: |^v1alpha1\.Config[:;] |^\w+Config(\/\S+)?[:;] |ERROR: <input>:\d+:\d+: /g;
 

@@ -30,7 +30,10 @@ export interface Generation {
 
 /** Result of `talosctl`. It is empty under mocks, and if no installed version supports the configuration. */
 interface Generated {
-  /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
+  /**
+   * The configuration, with throwaway cluster secrets, and a placeholder from {@link standInFor} for each secret
+   * reference.
+   */
   text?: string;
   /** Why Talos rejects the patches or the configuration. */
   error?: string;
@@ -103,7 +106,7 @@ export function standInFor(name: string): string {
 
 function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
   const { talos } = generation;
-  // The release's own version, whatever else is installed. Without it, the version of the form generates the text.
+  // Prefers the release's own `talosctl`. If it is missing, the version that defines the form generates the text.
   const ofForm = talosctlPath(hasDocuments(talos) ? documentForm : olderForm);
   // The provider generates the older form with that version too, but the newer form gets documents with each version.
   const suitable = suitableTalosctl(talos) ?? (hasDocuments(talos) || ofForm === "talosctl" ? undefined : ofForm);

@@ -5,7 +5,10 @@ export function hasLimitedVolume({ settings }: NodePlan): boolean {
   return settings.userVolumes?.some(({ maxSizeGiB }) => maxSizeGiB) ?? false;
 }
 
-/** A larger disk is not part of the configuration, but is such a change. The node's record keeps it for later runs. */
+/**
+ * Returns whether a node's limited volumes must be allowed to grow, because one of its disks has been enlarged. The
+ * disk size is not in the configuration, so the node's record in the state keeps this result for later runs.
+ */
 export function mustGrowVolumes(node: NodePlan, before: DeployedNode | undefined): boolean {
   const hasLargerDisk = node.vm?.disks.some((disk) =>
     before?.disks?.some((old) => old.interface === disk.interface && old.sizeGiB < disk.sizeGiB),

@@ -24,7 +24,7 @@ export function requestedExtensions(release: Extensions, node: Pick<NodePlan, "s
   return [...new Set([...(isInherited ? inherited : []), ...ownExtensions(node)])].sort();
 }
 
-/** Reports extensions that one list has twice. The second entry usually stands for another one. */
+/** Reports an extension that is listed twice, which usually means that the second entry should be another extension. */
 export function repeatedExtensions(config: ClusterConfig): Problem[] {
   return settingsPlaces(config, []).flatMap(({ path, settings: { extensions = [] } }) =>
     extensions.flatMap((name, index) =>

@@ -28,7 +28,10 @@ export function withKubernetesName<Member extends Named>(
   return { ...member, name: registersWithDomain(config, member) ? hostName : name, hostName };
 }
 
-/** A state that an import has just begun only has the address of a node, and says nothing about its host name. */
+/**
+ * Returns whether a deployed node is known to have no domain. At the start of an import, the state only has the node's
+ * address, so its host name is unknown.
+ */
 function hasNoDomain({ role, number, vmId, hostName }: DeployedNode = {}): boolean {
   return hostName === undefined && (role ?? number ?? vmId) !== undefined;
 }

@@ -14,8 +14,9 @@ type Proxmox = SharedConfig["proxmox"];
 type Node = Pick<Member, "name" | "derivedName" | "role" | "pool" | "suffix">;
 
 /**
- * Selects the hosts of control planes in a deployed cluster: each stays on its host unless too many others are there. Of
- * those, the one that a new cluster would have there stays, because the others were moved. New ones fill the gaps.
+ * Selects the hosts of the control plane nodes in a deployed cluster. Each node stays on its host, unless the host has
+ * more than its share. In that case, the node that a new cluster would place there stays, because the others were
+ * migrated there. New and displaced nodes go to the hosts that have room.
  * @param deployed nodes with their hosts
  */
 export function controlPlaneHosts(

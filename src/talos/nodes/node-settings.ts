@@ -102,7 +102,7 @@ export function mergeSettings(...layers: readonly NodeSettings[]): NodeSettings 
   if (volumes.length > 0) merged.userVolumes = [...new Map(volumes.map((volume) => [volume.name, volume])).values()];
   if (merged.installer) {
     const described = layers.slice(layers.findLastIndex(({ installer }) => installer));
-    // Only the extensions next to an own installer, or below it, describe its content.
+    // A custom installer only contains the extensions that are set on the same level as it, or on a more specific one.
     return { ...merged, extensions: [], ...mergeExtensions(described), releaseExtensions: false };
   }
   const kernelArguments = addArguments(...layers.map((layer) => layer.kernelArguments ?? []));

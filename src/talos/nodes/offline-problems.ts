@@ -4,7 +4,7 @@ import type { NodePlan } from "../../model/facts.ts";
 import { splitOffline } from "../../model/offline.ts";
 import { settingsLayers } from "./node-settings.ts";
 
-/** Returns the problems of nodes that cannot be left out. */
+/** Reports nodes that cannot be marked `offline`, because etcd would lose its quorum or because they are canaries. */
 export function offlineProblems(config: ClusterConfig, all: readonly NodePlan[]): Problem[] {
   const { nodes, offline = [] } = splitOffline(all.filter(({ role }) => role === "controlplane"));
   const majority = offline.slice(-1).flatMap((node) =>

@@ -44,7 +44,7 @@ function sizeProblem({ node, volume, path }: Use): Problem[] {
   });
 }
 
-/** Describes a volume on other disks than the system disk for which no node has one. */
+/** Returns the problem of a volume that needs a data disk, on a node that has no free one. */
 function diskProblem({ node, path }: Use): Problem {
   const message =
     diskSizes(node)?.length === 1

@@ -49,7 +49,7 @@ export const skippedPatchCheck = "patches and volumes are not checked";
 export interface CheckedConfigurations {
   problems: Problem[];
   warnings: string[];
-  /** Those of the warnings that need a decision. @default none */
+  /** The warnings that the user must fix or accept in `acceptRisks`. @default none */
   risks?: MachineConfigProblem[];
 }
 

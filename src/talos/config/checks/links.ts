@@ -81,7 +81,10 @@ function documentFindings(
   return memberFindings(`${path}.links`, kind === "BondConfig" ? "bond" : "bridge", parent, members, subject);
 }
 
-/** Returns the selector for the name of a `LinkAliasConfig` that compares one MAC address or matches all links. */
+/**
+ * Resolves a link name to a device selector, if a `LinkAliasConfig` defines the name by one MAC address or for all
+ * links.
+ */
 function aliased(name: string, { documents }: Subject): Plain {
   const alias = documents.find((document) => document.kind === "LinkAliasConfig" && document.name === name);
   const match = String(settingAt(alias, "selector.match")).trim();

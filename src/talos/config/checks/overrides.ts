@@ -6,7 +6,10 @@ import { type Check, entriesAt, findingAt, type MachineConfigProblem, type Subje
 
 const remove = "remove it from the patch";
 
-/** Flags, the values that fit, and what others cause. They can be intended, so they are warnings. */
+/**
+ * Component flags, each with a test for harmless values and the effect of any other value. Such a value can be
+ * intended, so it only causes a warning.
+ */
 const flags: [key: string, fits: (value: string, subject: Subject) => boolean, effect: string][] = [
   [
     "machine.kubelet.extraArgs.hostname-override",

@@ -19,7 +19,7 @@ const each = (convert: (entry: unknown) => unknown) => (value: unknown) =>
 const all = (fits: (entry: unknown) => boolean) => (value: unknown) => !Array.isArray(value) || value.every(fits);
 const encode = (pem: unknown) => (typeof pem === "string" ? Buffer.from(pem).toString("base64") : pem);
 
-/** `enabled` and `disabled`. */
+/** Negates a boolean, for a setting that is called `enabled` in one form and `disabled` in the other. */
 export const opposite: Codec = { toOlder: not, toDocument: not };
 
 /** For a key that is read, but written as another one. */

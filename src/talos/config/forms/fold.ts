@@ -123,7 +123,7 @@ export function diskIn(expression: string): string | Plain | undefined {
   return key === undefined || key === "dev_path" ? value : { [key]: value };
 }
 
-/** The older form has the endpoint as the issuer of tokens. */
+/** Omits a document that only sets the token issuer to the endpoint, which the older form implies. */
 function withoutDefaults(document: Plain, main: Plain): Plain[] {
   const issuer = { issuerURL: settingAt(main, "cluster.controlPlane.endpoint") };
   return isDeepStrictEqual(document, { ...documentOf("KubeServiceAccountConfig"), issuer }) ? [] : [document];

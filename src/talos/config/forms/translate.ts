@@ -1,6 +1,7 @@
 /**
- * Writes patches in the form of their cluster. Talos rejects a section that has both forms, so a section changes its
- * form as a whole if a patch needs a setting that only the other form has.
+ * Translates patches to the form of the cluster's machine configuration: the older v1alpha1 keys, or the separate
+ * documents of Talos 1.14. Talos rejects a section that uses both, so a whole section changes its form if a patch needs
+ * a setting that only the other form has.
  */
 import { isDeletion, listAt, type Plain, settingAt } from "../patches/stack-patches.ts";
 import { controlPlaneRole, schedulingKey } from "./fold.ts";

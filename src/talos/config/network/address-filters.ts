@@ -1,6 +1,7 @@
 /**
- * The lists with which the kubelet and etcd choose among the addresses of a node. Each range adds the addresses in it, and one
- * that starts with `!` removes them. Patches can have other ranges than Orrery as long as they choose the planned addresses.
+ * Handles `validSubnets` and `advertisedSubnets`, with which the kubelet and etcd select a node's addresses. Each range
+ * adds the addresses in it, and a range that starts with `!` removes them. Patches can use other ranges than Orrery, as
+ * long as they select the planned addresses.
  */
 import { isIP } from "node:net";
 import type { NodePlan } from "../../../model/facts.ts";
@@ -33,7 +34,7 @@ export function keepsAddresses(
   return chosen[0] === addresses[0] && (filter === etcdFilter || addresses.every((each) => chosen.includes(each)));
 }
 
-/** Returns the patches with the entries of the stack file in place of Orrery's, where they say more than these. */
+/** Replaces Orrery's ranges with those of the user's patches, unless the user's ranges only repeat Orrery's. */
 export function withNarrowerFilters(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
   const own = patches.filter(({ path }) => !path);
   return [kubeletFilter, etcdFilter].reduce((result, filter) => {

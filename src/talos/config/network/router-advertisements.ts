@@ -24,7 +24,7 @@ export function advertisementsPatch(
   node: NodePlan,
   { linkNames }: MachineDescription,
 ): MachinePatch | undefined {
-  // Own links can have their addresses and their default route from advertisements.
+  // With `ownLinks`, the user's links can get their addresses and their default route from advertisements.
   if (node.settings.ownLinks || !ipv6AddressOf(node)) return undefined;
   const patches = stackPatches(config, node).map(({ content }) => content);
   // Talos' own BGP finds its peers by their advertisements.

@@ -2,7 +2,7 @@
 import type { RecordedForm } from "../../../model/facts.ts";
 import type { PatchForm } from "../types.ts";
 
-/** The newest is last, and has no flags. States contain the names. */
+/** The forms by name, which is stored in the state. The newest form is last, and has no flags. */
 export const patchForms = {
   "v1.5": {},
 } satisfies Record<string, PatchForm>;

@@ -1,5 +1,5 @@
 /**
- * Keeps patches from doubling entries of lists, because Talos appends to most lists.
+ * Removes duplicate list entries from patches, because Talos appends to most lists when it merges patches.
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/config/merge/merge.go.
  */
 import { inspect, isDeepStrictEqual } from "node:util";

@@ -1,4 +1,4 @@
-/** Variables of other tools in patches, such as those of talhelper, envsubst and SOPS. Nothing replaces them here. */
+/** Reports variables of tools such as talhelper, envsubst and SOPS in patches, because Orrery does not replace them. */
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { joinPath, type Problem, pathOf } from "../../../config/problems.ts";
 import { referenceTo } from "../../../config/secret-text.ts";

@@ -78,8 +78,8 @@ export function finalPatches(
 }
 
 /**
- * Returns the merged patches: those of the stack file replace the default DNS and NTP servers, add to the
- * settings of containerd, double no entry of a list, and use the flag of their family for the size of pod ranges.
+ * Merges the user's patches with Orrery's. The user's patches replace the default DNS and NTP servers, and add to
+ * containerd's settings. Duplicate list entries are removed, and the size of pod ranges uses the flag of its IP family.
  */
 export function mergedPatches(
   patches: readonly PlacedPatch[],
@@ -102,7 +102,9 @@ function fullyMerged(patches: readonly PlacedPatch[], { config: { machine } }: P
   return copies;
 }
 
-/** Merges only the double entries with which no machine runs, so that running machines keep their configuration. */
+/**
+ * Only merges the duplicates that would break a machine, so that the configuration of running machines does not change.
+ */
 export function leastMerged(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
   const copies = patches.map((patch) => structuredClone(patch));
   mergeContainerdFiles(copies);
