@@ -2,6 +2,7 @@
 
 import { type EffectKind, type Meaning, meaningOf } from "../../model/effects.ts";
 import { shortName } from "../../model/node-names.ts";
+import { observe } from "../../model/observation.ts";
 import { refused } from "../../model/verdict.ts";
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { etcdPartition } from "../../talos/nodes/system-partitions.ts";
@@ -121,8 +122,10 @@ export async function remedyFor(
 async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Talosctl): Promise<Remedy | undefined> {
   const state = await talosctl.etcdService(node);
   if (state === "Finished") return "reboot";
-  // The folder is missing early in a boot.
-  if (state === "Preparing" || !(await talosctl.hasEtcdData(node).catch(() => false))) return undefined;
+  if (state === "Preparing") return undefined;
+  // The request fails early in a boot, while the folder is missing. Only data that was seen can justify a wipe.
+  const hasData = await observe(() => talosctl.hasEtcdData(node));
+  if (!hasData.isKnown || !hasData.value) return undefined;
   // It can have joined in the meantime. A new member has no name yet.
   const members = await talosctl.etcdMembers(witness);
   if (members.some(({ hostname, address }) => hostname === shortName(node.name) || address === node.address))

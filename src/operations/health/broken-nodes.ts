@@ -1,5 +1,6 @@
 /** Finds the nodes that do not work before a run changes them. */
 
+import { observe } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { tryUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
@@ -46,16 +47,16 @@ export async function findWithoutApi(
 }
 
 /** Returns false if Talos does not answer. */
-export function isApiServerStopped(node: GateNode, talosctl: Talosctl): Promise<boolean> {
-  return talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 }).then(
-    ({ stdout }) => !/:kube-apiserver\b.*CONTAINER_RUNNING/.test(stdout),
-    () => false,
-  );
+export async function isApiServerStopped(node: GateNode, talosctl: Talosctl): Promise<boolean> {
+  const containers = await observe(() => talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 }));
+  return containers.isKnown && !/:kube-apiserver\b.*CONTAINER_RUNNING/.test(containers.value.stdout);
 }
 
 /** Describes why a node is not ready; undefined if Talos reports no cause, or if the node may only be starting. */
 export async function describeBroken(node: GateNode, talosctl: Talosctl): Promise<string | undefined> {
-  const status = await talosctl.machineStatus(node).catch(() => undefined);
+  const answer = await observe(() => talosctl.machineStatus(node));
+  // Without a status, the diagnosis asks again, and reports a node that does not answer.
+  const status = answer.isKnown ? answer.value : undefined;
   const causes = await diagnoseNode(node, talosctl, { status });
   const lasting = status && status.stage !== "running" ? causes.filter(isFault) : causes;
   if (lasting.length === 0) return undefined;

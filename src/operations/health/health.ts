@@ -1,5 +1,6 @@
 /** Reads the health of etcd's members. `quorum.ts` decides what it means. */
 
+import { observe } from "../../model/observation.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import { isHealthyMember } from "../clients/etcd-status.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
@@ -10,7 +11,9 @@ import { type Etcd, type Member, reasonsAgainstAbsence } from "./quorum.ts";
 export function readEtcdHealth(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdHealth[]> {
   return Promise.all(
     controlPlanesOf(nodes).map(async (node) => {
-      const status = await talosctl.etcdStatus(node).catch(() => undefined);
+      const answer = await observe(() => talosctl.etcdStatus(node));
+      // A member that does not answer counts as unhealthy.
+      const status = answer.isKnown ? answer.value : undefined;
       return { node, healthy: isHealthyMember(status), alarms: status?.alarms, isLearner: status?.isLearner };
     }),
   );
@@ -27,8 +30,9 @@ export function memberStates(members: EtcdMember[], talosctl: Talosctl): Promise
 async function stateOf(member: EtcdMember, talosctl: Talosctl, asked: EtcdHealth[]): Promise<MemberState> {
   const { hostname: name, address } = member;
   const planned = asked.find(({ node }) => isMemberOn(member, node));
-  const healthy = planned?.healthy ?? (await talosctl.etcdHealthy({ name, address }).catch(() => false));
-  return { name: planned?.node.name ?? name, healthy };
+  if (planned) return { name: planned.node.name, healthy: planned.healthy };
+  const isHealthy = await observe(() => talosctl.etcdHealthy({ name, address }));
+  return { name, healthy: isHealthy.isKnown && isHealthy.value };
 }
 
 /** Adds their health to the etcd members. A node that is no longer planned is a member until it is removed. */
@@ -62,8 +66,11 @@ export async function quorumReasons(planned: EtcdHealth[], node: GateNode, talos
 /** Returns why a node can never pass the gate with an interruption; undefined if it can, or if etcd does not answer. */
 export async function pairProblem(nodes: GateNode[], name: string, talosctl: Talosctl): Promise<string | undefined> {
   const node = controlPlanesOf(nodes).find((each) => each.name === name);
-  const members = node && (await talosctl.etcdMembers(node).catch(() => undefined));
-  if (members?.length !== 2 || members.some(({ learner }) => learner)) return undefined;
+  const listed = node && (await observe(() => talosctl.etcdMembers(node)));
+  // This check only refuses early. The gate checks the quorum again before it interrupts the node.
+  if (!listed?.isKnown) return undefined;
+  const members = listed.value;
+  if (members.length !== 2 || members.some(({ learner }) => learner)) return undefined;
   if ((await memberStates(members, talosctl)).some(({ healthy }) => !healthy)) return undefined;
   return (
     "etcd has two members, and would lose its quorum without one of them; " +

@@ -3,8 +3,10 @@
  * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is queried
  * itself, what is left from before a reboot does not count, and the result must last.
  */
+
 import { cli, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import { observe, optionalDetail } from "../../model/observation.ts";
 import { pause, type Unmet } from "../../util/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
@@ -31,7 +33,7 @@ export interface Before {
   containers?: string[];
 }
 
-interface Observation {
+interface NodeCheck {
   reasons: Unmet[];
   /** Identities of the running processes, by their description. */
   processes?: Record<string, string>;
@@ -52,7 +54,7 @@ export async function nodeReasons(
   kubectl: KubernetesNodes,
   since: Since = {},
 ): Promise<Unmet[]> {
-  const check = () => observe(node, talosctl, kubectl, since);
+  const check = () => checkOnce(node, talosctl, kubectl, since);
   const first = await check();
   if (first.reasons.length > 0) return first.reasons;
   for (const seconds of stablePauses) {
@@ -65,12 +67,12 @@ export async function nodeReasons(
   return [];
 }
 
-async function observe(
+async function checkOnce(
   node: GateNode,
   talosctl: Talosctl,
   kubectl: KubernetesNodes,
   { before, mustReboot }: Since,
-): Promise<Observation> {
+): Promise<NodeCheck> {
   const { name } = node;
   const isControlPlane = node.role === "controlplane";
   // All requests run together, and the most basic problem is reported.
@@ -78,18 +80,20 @@ async function observe(
     status: talosctl.machineStatus(node),
     kubelet: talosctl.service(node, "kubelet"),
     nodes: kubectl.nodes(),
-    etcd: isControlPlane ? talosctl.etcdStatus(node).catch(() => undefined) : undefined,
+    etcd: isControlPlane ? observe(() => talosctl.etcdStatus(node)) : undefined,
     wanted: isControlPlane ? talosctl.staticPods(node) : undefined,
     pods: isControlPlane ? kubectl.mirrorPods() : [],
     serves: isControlPlane && kubectl.ready(node.address),
   };
-  await Promise.allSettled(Object.values(asked));
+  await Promise.all(Object.values(asked).map((request) => observe(async () => request)));
   const because = (...reasons: Unmet[]) => ({ reasons });
   try {
     const status = await asked.status;
     const hasRebooted = before !== undefined && status.bootedAt !== before.bootedAt;
     if (mustReboot && before && !hasRebooted) return because(`${name} has not rebooted yet`);
-    const etcd = await asked.etcd;
+    const member = await asked.etcd;
+    // A member that does not answer counts as unhealthy.
+    const etcd = member?.isKnown ? member.value : undefined;
     const alarm = alarmReason([etcd]);
     if (alarm) return because(alarm);
     if (etcd?.isLearner) {
@@ -115,7 +119,7 @@ async function observe(
     if (isControlPlane) {
       // The only API server cannot list its own pod while it is down.
       const [wanted, serves] = [await asked.wanted, await asked.serves];
-      const pods = serves ? await asked.pods : await Promise.resolve(asked.pods).catch(() => []);
+      const pods = serves ? await asked.pods : ((await optionalDetail(Promise.resolve(asked.pods))) ?? []);
       for (const [component, what] of Object.entries(components)) {
         const annotations = wanted?.get(component);
         // The other two can be disabled.

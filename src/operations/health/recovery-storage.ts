@@ -1,4 +1,5 @@
 /** Checks whether Ceph and Longhorn have all the copies that the nodes allow. */
+import { observe } from "../../model/observation.ts";
 import { LastingError, type Unmet } from "../../util/wait.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
@@ -42,8 +43,9 @@ export class StorageRecovery {
     const ceph = clusters.flatMap((cluster) => this.cephReasons(cluster));
     const hurt = volumes.filter(({ status }) => status?.robustness === "degraded" || status?.robustness === "faulted");
     const isCephHurt = ceph.some((reason) => typeof reason === "string");
+    const shortages = isCephHurt || hurt.length > 0 ? await observe(() => this.shortages(kubectl)) : undefined;
     // If the nodes are unknown, the wait continues.
-    const short = isCephHurt || hurt.length > 0 ? await this.shortages(kubectl).catch(() => []) : [];
+    const short = shortages?.isKnown ? shortages.value : [];
     const lasting = short.filter(
       ({ blocksReboots, holding }) => blocksReboots && (holding.driver !== cephDriver || isCephHurt),
     );

@@ -3,8 +3,10 @@
  * the holder's API server takes the endpoint down. On any other control plane, it is noticed before that.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/operator/vip.go.
  */
+
 import { isIP } from "node:net";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
+import { observe } from "../../model/observation.ts";
 import { canonicalAddress } from "../../model/ranges.ts";
 import { documentsOf, mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { listAt, settingAt } from "../../talos/config/patches/stack-patches.ts";
@@ -20,13 +22,16 @@ export async function vipHolder(
   talosctl: Talosctl,
 ): Promise<string | undefined> {
   if (controlPlanes.length < 2 || !URL.canParse(endpoint)) return undefined;
-  const addresses = await Promise.all(controlPlanes.map((node) => talosctl.addresses(node).catch((): string[] => [])));
+  const answers = await Promise.all(controlPlanes.map((node) => observe(() => talosctl.addresses(node))));
+  // The result only orders the nodes, so a node that does not answer keeps its place.
+  const addresses = answers.map((answer) => (answer.isKnown ? answer.value : []));
   const holderOf = (vips: string[]) =>
     controlPlanes.find((_, index) => vips.some((vip) => addresses[index]?.includes(vip)))?.name;
   const holder = holderOf([hostOfEndpoint(endpoint)]);
   const answering = controlPlanes.findLast((_, index) => addresses[index]?.length);
   if (holder || !answering) return holder;
-  return holderOf(await talosctl.machineConfiguration(answering, { timeoutSeconds: 10 }).then(vipsIn, () => []));
+  const configuration = await observe(() => talosctl.machineConfiguration(answering, { timeoutSeconds: 10 }));
+  return configuration.isKnown ? holderOf(vipsIn(configuration.value)) : undefined;
 }
 
 /** Returns the VIPs in a machine configuration. */

@@ -1,4 +1,5 @@
 /** Adds Talos' diagnosis to the waits for nodes, which only see the consequences, such as "is booting". */
+import { optionalDetail } from "../../model/observation.ts";
 import { describeUnmet, LastingError, pollClock, type Unmet } from "../../util/wait.ts";
 import type { ClusterTools } from "../clients/cluster-tools.ts";
 import { type Progress, reporting, unmetBy } from "../clients/progress.ts";
@@ -25,7 +26,8 @@ export function withCauses(diagnose: Diagnosis, poll: () => Promise<Unmet[]>): (
     });
     const seconds = clock();
     if (unmet.length === 0) return [];
-    if (seconds - last.seconds >= diagnosisSeconds) last = { seconds, causes: await diagnose(unmet).catch(() => []) };
+    if (seconds - last.seconds >= diagnosisSeconds)
+      last = { seconds, causes: (await optionalDetail(diagnose(unmet))) ?? [] };
     const causes = last.causes.map((cause) => ({
       text: `${cause.node}: ${describeCause(cause)}`,
       summary: `${cause.node}: ${summarizeCause(cause)}`,

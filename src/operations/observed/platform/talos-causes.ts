@@ -1,4 +1,5 @@
 /** Adds what only Talos knows to the causes of a cluster, such as a missing time or DNS. */
+import { observe } from "../../../model/observation.ts";
 import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
 import { diagnoseNodes, diagnoseUplink, isFault } from "../node-causes.ts";
 import { stateOf } from "./causes.ts";
@@ -11,12 +12,14 @@ const answerMs = 30_000;
 export async function readTalosCauses(cluster: RunningCluster, isReady: (node: string) => boolean): Promise<Cause[]> {
   const unready = cluster.nodes.filter(({ name }) => !isReady(name));
   const ready = cluster.nodes.findLast(({ name }) => isReady(name));
-  const found = await new ClusterTools(cluster, AbortSignal.timeout(answerMs))
-    .use(({ talosctl }) =>
+  const found = await observe(() =>
+    new ClusterTools(cluster, AbortSignal.timeout(answerMs)).use(({ talosctl }) =>
       Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl) : []]),
-    )
-    .catch(() => []);
-  return found
+    ),
+  );
+  // The diagnoses never throw, so talosctl cannot run at all. The check of etcd fails then too, and is reported.
+  if (!found.isKnown) return [];
+  return found.value
     .flat()
     .filter(({ kind }) => kind !== "silent")
     .map((cause) => ({
