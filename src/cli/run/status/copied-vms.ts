@@ -1,11 +1,14 @@
 /** Reads the VMs of a stack, and warns about those that are not where the state has them, and about running copies of nodes. */
+
 import { correctionHint } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Observation, observe } from "../../../model/observation.ts";
 import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
+import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import { type StackClaim, stackClaims, wantedVms } from "../../../operations/observed/vm-claims.ts";
 import { earlierClusterProblem } from "../../../program/guards/outdated-state.ts";
 import { copyWarnings, decideVm } from "../../../program/guards/proxmox/reused-vms.ts";
+import { lacksAccess } from "../../../proxmox/connection.ts";
 import { GuestConfigs } from "../../../proxmox/vms/guest-configs.ts";
 import { identifyWith } from "../../../proxmox/vms/identify-vms.ts";
 import { type ListedGuest, readInventory } from "../../../proxmox/vms/vm-inventory.ts";
@@ -35,7 +38,11 @@ export async function readStackVms({ stack, context }: StackRun, deployed: Deplo
 }
 
 export async function reportCopiedVms({ stack, outcome }: StackRun, deployed: Deployed, vms: StackVms): Promise<void> {
-  if (!vms.isKnown) return;
+  if (!vms.isKnown) {
+    if (!lacksAccess(vms.cause))
+      outcome.warnings.push(`cannot check the VMs in Proxmox VE: ${foreignText().line(vms.reason)}`);
+    return;
+  }
   const { owned, seen } = vms.value;
   const problems = owned.flatMap((vm) => {
     const decision = decideVm(vm, stack, false);

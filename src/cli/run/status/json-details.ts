@@ -1,3 +1,4 @@
+import { observe } from "../../../model/observation.ts";
 import { sharedStack } from "../../../program/names.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import type { Get } from "../../doctor/findings.ts";
@@ -15,8 +16,8 @@ export async function addDetails(run: StackRun, clusterState: ClusterState | und
   if (!plan) return;
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
   const { after } = plan.config;
-  // The other stack reports its own failure.
-  const predecessor = after && summary ? await context.engine.open(after).catch(() => undefined) : undefined;
+  const opened = after && summary ? await observe(() => context.engine.open(after)) : undefined;
+  const predecessor = opened?.isKnown ? opened.value : undefined;
   const { kubeconfig, talosconfig } = clusterState?.outputs ?? {};
   const releases = { release: clusterState?.deployed.release, predecessor: predecessor?.deployed.release };
   const states = { deployed: clusterState?.deployed, earlier: predecessor?.deployed };
@@ -25,6 +26,9 @@ export async function addDetails(run: StackRun, clusterState: ClusterState | und
     { summary, stored: clusterState?.stored, ...releases, ...states, kubeconfig, talosconfig },
     Date.now(),
   );
+  // Without that state, a new release would seem to be missing there, and a new chart would seem to be due.
+  const { soak, pending } = outcome.details;
+  if (opened?.isKnown === false && soak && pending.length > 0) soak.waiting = `the stack ${after} cannot be read`;
 }
 
 export async function connect({ context: { engine, selection } }: StackRun, host?: string): Promise<Get> {

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Deployed } from "../../../model/facts.ts";
+import { observe } from "../../../model/observation.ts";
 import type { RemainingOptions } from "../../../operations/pending-settings/checks.ts";
 import { describeRemaining } from "../../../operations/pending-settings/finding.ts";
 import { proxmoxOf } from "../../engine/proxmox.ts";
@@ -25,7 +26,7 @@ export async function addRemaining(
   const { VmControl } = await import("../../../proxmox/vms/vm-control.ts");
   // Without credentials for Proxmox VE, `status` still compares the cores and the memory.
   const api = plan?.facts.nodes.some(({ vm }) => vm)
-    ? await proxmoxOf(context.engine, stack, context.selection.files.shared.proxmox).catch(() => undefined)
+    ? await observe(() => proxmoxOf(context.engine, stack, context.selection.files.shared.proxmox))
     : undefined;
   const name = plan?.facts.name ?? running.name;
   // `up` reads the state without its secrets.
@@ -38,7 +39,7 @@ export async function addRemaining(
     deployed,
     state,
     ...afterUp,
-    vms: api && new VmControl(api),
+    vms: api?.isKnown ? new VmControl(api.value) : undefined,
   });
   if (remaining.length > 0) summary.remaining = remaining;
   const hasRun = context.request.verb === "up" && !outcome.upToDate;

@@ -3,13 +3,15 @@
  * Source: github.com/projectsveltos/addon-controller, v1.13.0: api/v1beta1/clustersummary_types.go;
  * github.com/argoproj/argo-cd, v3.2.3: pkg/apis/application/v1alpha1/types.go.
  */
+
 import type { AddonPlan } from "../../../addons/addon.ts";
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
+import { listForCheck } from "../../../cli/run/status/list-for-check.ts";
 import { secretsOf } from "../../../cli/run/status/platform.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import { observe } from "../../../model/observation.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
-import { queryCluster } from "../../../operations/clients/query-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { Progress } from "../../../operations/observed/platform/types.ts";
 import type { ProfileSpec } from "../../gitops/delivery/sveltos.ts";
@@ -26,6 +28,8 @@ type DownstreamAddon = { name: string } & Progress;
 type Platform = Pick<Downstream, "addons" | "platform">;
 type Listed<T> = { items?: (T & Pick<KubernetesObject, "metadata">)[] };
 
+const hiddenReason = "the message is hidden, because it can contain secrets, and those of the stack cannot be read";
+
 /** Adds the add-ons of downstream clusters to the summary of their management cluster, and warns about failed ones. */
 export async function reportDownstreamAddons({ plan, outcome }: StackRun, stack: EngineStack): Promise<void> {
   const { downstream, config } = plan ?? {};
@@ -33,13 +37,14 @@ export async function reportDownstreamAddons({ plan, outcome }: StackRun, stack:
   if (!downstream || summary?.kind !== "cluster" || summary.downstream.length === 0) return;
   const isArgo = config?.downstream?.platform === "argocd";
   const query = isArgo ? ["applications.argoproj.io", "--namespace", "argocd"] : [summaryType, "--all-namespaces"];
-  const text = await queryCluster(summary.kubeconfig, ...query);
+  const text = await listForCheck(outcome, "the add-ons of the downstream clusters", ...query);
   if (text === undefined) return;
   const addons = (isArgo ? addonsByArgo : addonsBySveltos)(downstream, text);
   // The errors of Helm and Kubernetes can quote the values of a chart.
   const explained = [...addons.values()].flat().filter(({ reason }) => reason);
-  const { line } = foreignText(explained.length > 0 ? await secretsOf(stack).catch(() => []) : []);
-  for (const addon of explained) addon.reason = line(`${addon.reason}`);
+  const secrets = await observe(async () => (explained.length > 0 ? secretsOf(stack) : []));
+  const redact = secrets.isKnown ? foreignText(secrets.value).line : () => hiddenReason;
+  for (const addon of explained) addon.reason = redact(`${addon.reason}`);
   for (const cluster of summary.downstream) cluster.addons = addons.get(cluster.name);
   outcome.warnings.push(...addonWarnings(addons));
 }

@@ -18,6 +18,7 @@ import {
   readCredentials,
   readDownstreamCluster,
 } from "../../../operations/managed/running-cluster.ts";
+import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
 import { backupStatus, backupWarning } from "../../backups/cli/backup-status.ts";
@@ -46,13 +47,17 @@ export async function addDownstreamNodes(
     .flatMap((each) => (each.stack === stack ? each.cluster : []));
   const management = quickManagement(summary.release.talos, summary.kubeconfig);
   const isAvailable = summary.downstream.some(({ machines }) => machines);
+  const readOrWarn = async <T>(subject: string, request: () => Promise<T>): Promise<T | undefined> => {
+    const seen = await observe(request);
+    if (seen.isKnown) return seen.value;
+    warnings.push(`cannot check ${subject}: ${foreignText().line(seen.reason)}`);
+    return undefined;
+  };
+  const names = summary.downstream.map(({ name }) => name);
   const [objects, waits = []] = isAvailable
     ? await Promise.all([
-        readClusters(management.kubectl).catch(() => undefined),
-        readWaits(
-          management.kubectl,
-          summary.downstream.map(({ name }) => name),
-        ).catch(() => undefined),
+        readOrWarn("whether Cluster API is paused", () => readClusters(management.kubectl)),
+        readOrWarn("whether downstream control planes wait for `up`", () => readWaits(management.kubectl, names)),
       ])
     : [];
   const edit = nextEdit(stack, plan !== undefined && dependsOnGit(plan));
@@ -62,17 +67,20 @@ export async function addDownstreamNodes(
     const listed = clusterState && store && listedItems(stack, clusterState, store, name);
     const hasData = named.includes(name) || Boolean(listed?.items.length);
     const readAccount = () => readJobAccount(management.kubectl, downstreamJob(name));
-    const [inside, backup, data, saved] = await Promise.all([
+    const [inside, backup, data, objectsSaved] = await Promise.all([
       machines?.total ? observe(() => readInside(management, name)) : undefined,
       backups?.store && backupStatus(backups.store, Date.now(), isAvailable ? readAccount : undefined),
       hasData || listed
         ? dataStatus(machines?.total ? withAccess(management, name, coverageAt) : undefined, listed, clusterTimeMs())
         : undefined,
-      // The status of the data reports a cluster without access.
       machines?.total && listed?.items.length
-        ? withAccess(management, name, (path) => objectStatus(listed, path)).catch(() => undefined)
+        ? observe(() => withAccess(management, name, (path) => objectStatus(listed, path)))
         : undefined,
     ]);
+    const saved = objectsSaved?.isKnown ? objectsSaved.value : {};
+    // A cluster without access is only reported once.
+    if (objectsSaved?.isKnown === false && !data?.problem)
+      saved.objectProblems = [`cannot compare the saved objects with the cluster: ${objectsSaved.reason}`];
     const setting = (plan?.config ?? clusterState?.settings)?.downstream?.clusters[name]?.backup;
     // A user can lack a route to a cluster, so only one that is named or has backups must answer.
     const seen = data && (hasData ? { ...data, ...saved } : { items: data.items });

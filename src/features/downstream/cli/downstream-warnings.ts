@@ -7,8 +7,11 @@
 import type { ClusterSummary } from "../../../cli/summary/stack-summary.ts";
 import { cli, stackFileCommand } from "../../../config/command-name.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
-import { queryCluster } from "../../../operations/clients/query-cluster.ts";
+import { failedWith } from "../../../operations/clients/errors.ts";
+import { quickKubectl } from "../../../operations/clients/query-cluster.ts";
+import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 
 /** Reports clusters without machines. @param delivery tool that applies their objects */
 export function machineWarnings(
@@ -49,13 +52,16 @@ export function folderWarnings(management: string, text: string, paths: readonly
   ];
 }
 
-/** Reads these problems from the Argo CD of a management cluster; none if it is not available. */
+/** Reads these problems from the Argo CD of a management cluster; none if Argo CD is not installed. */
 export async function readFolderWarnings(
   management: string,
   kubeconfig: KubeconfigPath,
   paths: readonly string[],
 ): Promise<string[]> {
   if (paths.length === 0) return [];
-  const text = await queryCluster(kubeconfig, "applications.argoproj.io", "--namespace", "argocd");
-  return text === undefined ? [] : folderWarnings(management, text, paths);
+  const args = ["get", "applications.argoproj.io", "--namespace", "argocd", "--output", "json"];
+  const list = await observe(() => quickKubectl(kubeconfig)(...args));
+  if (list.isKnown) return folderWarnings(management, list.value, paths);
+  if (failedWith(list.reason, "missing-type")) return [];
+  return [`cannot check whether Argo CD finds the files in the repository: ${foreignText().line(list.reason)}`];
 }

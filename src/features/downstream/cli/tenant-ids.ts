@@ -1,7 +1,7 @@
 /** Finds tenants that use the ID of another cluster. The schema of a `TenantCluster` cannot compare it with other objects. */
 
 import type { StackRun } from "../../../cli/run/stack-run.ts";
-import { queryCluster } from "../../../operations/clients/query-cluster.ts";
+import { listForCheck } from "../../../cli/run/status/list-for-check.ts";
 import { tenantType } from "../operations/tenant-clusters.ts";
 
 interface Tenant {
@@ -9,11 +9,11 @@ interface Tenant {
   spec: { id: number };
 }
 
-export async function reportTenantIds({ plan, outcome: { summary, warnings } }: StackRun): Promise<void> {
+export async function reportTenantIds({ plan, outcome }: StackRun): Promise<void> {
   const downstream = plan?.config.downstream;
-  if (!downstream?.crossplane || summary?.kind !== "cluster") return;
-  const text = await queryCluster(summary.kubeconfig, tenantType, "--all-namespaces");
-  if (text !== undefined) warnings.push(...tenantIdWarnings(downstream.clusters, JSON.parse(text).items ?? []));
+  if (!downstream?.crossplane) return;
+  const text = await listForCheck(outcome, "the IDs of tenant clusters", tenantType, "--all-namespaces");
+  if (text !== undefined) outcome.warnings.push(...tenantIdWarnings(downstream.clusters, JSON.parse(text).items ?? []));
 }
 
 /** @param listed clusters of the stack file */

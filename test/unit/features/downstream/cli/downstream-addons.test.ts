@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import { addonsBySveltos } from "../../../../../src/features/downstream/cli/downstream-addons.ts";
+import {
+  addonsBySveltos,
+  reportDownstreamAddons,
+} from "../../../../../src/features/downstream/cli/downstream-addons.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
+import { fakeKubectl } from "../../../../support/kubectl.ts";
 import { platformConfig } from "../../../../support/platform.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 
@@ -16,6 +20,27 @@ describe("states of add-ons in downstream clusters", () => {
     const states = addonsBySveltos(downstream, JSON.stringify({ items })).get("dev");
     return states?.find(({ name }) => name === "cilium")?.state;
   }
+
+  const kubectl = fakeKubectl();
+
+  it("have no message of Helm if the secrets that it can quote are unknown", async () => {
+    const plan = planCluster("sol", {
+      shared: testShared(),
+      clusters: { sol: testCluster(platformConfig({ clusters })) },
+    });
+    const status = { featureSummaries: [{ status: "Failed", failureMessage: "invalid value hunter2-hunter2" }] };
+    const items = [{ metadata: { name: "downstream-cilium-objects-capi-dev", namespace: "dev" }, status }];
+    kubectl.respond = () => JSON.stringify({ items });
+    const summary = { kind: "cluster", kubeconfig: "kubeconfig", downstream: [{ name: "dev" }] };
+    const outcome = { summary, warnings: [] };
+    const stack = { run: () => Promise.reject(new Error("incorrect passphrase")) };
+    await reportDownstreamAddons({ plan, outcome } as never, stack as never);
+    assert.match(
+      outcome.warnings.join(),
+      /^the add-on cilium failed in the downstream cluster dev: the message is hidden/,
+    );
+    assert.doesNotMatch(JSON.stringify(outcome), /hunter2/);
+  });
 
   for (const { what, owner, metadata, state } of [
     { what: "a profile of the user", owner: "other", metadata: {}, state: "failed" },

@@ -1,7 +1,25 @@
 import assert from "node:assert/strict";
-import { folderWarnings, machineWarnings } from "../../../../../src/features/downstream/cli/downstream-warnings.ts";
+import {
+  folderWarnings,
+  machineWarnings,
+  readFolderWarnings,
+} from "../../../../../src/features/downstream/cli/downstream-warnings.ts";
+import { fakeKubectl } from "../../../../support/kubectl.ts";
 
 describe("warnings about downstream clusters after up", () => {
+  const kubectl = fakeKubectl();
+
+  it("say so if the Applications cannot be read, unless Argo CD is not installed", async () => {
+    const warningsAfter = (error: string) => {
+      kubectl.respond = () => new Error(error);
+      return readFolderWarnings("sol", "kubeconfig", ["sol/cilium/values.yaml"]);
+    };
+    assert.deepEqual(await warningsAfter("forbidden"), [
+      "cannot check whether Argo CD finds the files in the repository: forbidden",
+    ]);
+    assert.deepEqual(await warningsAfter(`the server doesn't have a resource type "applications"`), []);
+  });
+
   it("report clusters without machines, and how to create them", () => {
     const downstream = [
       { name: "media", machines: { ready: 0, total: 0 } },

@@ -8,9 +8,9 @@ describe("add-ons that an engine installs in the cluster itself", () => {
   const status = { health: { status: "Healthy" }, sync: { status: "Synced" } };
   const application = { metadata: { name }, spec: { syncPolicy: { automated: {} } }, status };
 
-  async function warningOf(delivery: string, live?: object): Promise<string> {
-    kubectl.respond = () => (live ? JSON.stringify({ items: [live] }) : new Error("forbidden"));
-    const outcome = { summary: { kind: "cluster", kubeconfig: "kubeconfig" }, warnings: [] };
+  async function warningOf(delivery: string, live: object = new Error("forbidden"), state = "ready"): Promise<string> {
+    kubectl.respond = () => (live instanceof Error ? live : JSON.stringify({ items: [live] }));
+    const outcome = { summary: { kind: "cluster", kubeconfig: "kubeconfig", nodes: [{ state }] }, warnings: [] };
     await reportPausedApplications({
       plan: { addons: [{ name, delivery, chart: {}, awaited: true }] },
       outcome,
@@ -18,9 +18,15 @@ describe("add-ons that an engine installs in the cluster itself", () => {
     return outcome.warnings.join();
   }
 
-  it("cause no warning if they run or cannot be read, and no request without an engine", async () => {
+  it("cause no warning if they run, and no request without an engine", async () => {
     assert.deepEqual([await warningOf("direct"), kubectl.commands], ["", []]);
-    assert.deepEqual([await warningOf("argocd", application), await warningOf("argocd")], ["", ""]);
+    assert.equal(await warningOf("argocd", application), "");
+  });
+
+  it("cause a warning if they cannot be read, unless Argo CD is missing or the cluster is unreachable", async () => {
+    assert.equal(await warningOf("argocd"), "cannot check whether Applications of Argo CD are paused: forbidden");
+    assert.equal(await warningOf("argocd", new Error(`the server doesn't have a resource type "applications"`)), "");
+    assert.equal(await warningOf("argocd", new Error("connection refused"), "unknown"), "");
   });
 
   it("are reported if a failed move has left them paused", async () => {
