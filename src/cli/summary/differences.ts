@@ -1,12 +1,9 @@
 /** Finds differences between a running cluster and its stack file. */
 
-import { existsSync } from "node:fs";
 import { z } from "zod";
 import { orrery } from "../../config/command-name.ts";
 import { counted } from "../../model/counted.ts";
 import type { ClusterFacts, VmPlan } from "../../model/facts.ts";
-import type { KubeconfigPath } from "../../model/kubeconfig.ts";
-import { queryCluster } from "../../operations/clients/query-cluster.ts";
 import { reportedVersions } from "../../operations/clients/running-kubelet.ts";
 import type { StoredNode } from "../../operations/observed/stored-state.ts";
 import { memoryMiBOf, type VmConfig } from "../../proxmox/vms/vm-control.ts";
@@ -28,18 +25,6 @@ type ComparedNode = Pick<StoredNode, "name" | "size" | "isOffline"> & {
   /** @default the VM cannot be read */
   config?: VmConfig;
 };
-
-/** Returns the differences of a cluster as text; none if it does not answer. */
-export async function readDifferences(
-  stack: string,
-  facts: ClusterFacts,
-  files: { kubeconfig: KubeconfigPath },
-  stored: readonly ComparedNode[],
-): Promise<string[]> {
-  if (!existsSync(files.kubeconfig)) return [];
-  const nodes = await queryCluster(files.kubeconfig, "nodes");
-  return nodes === undefined ? [] : differences(stack, nodes, facts, stored);
-}
 
 /** Compares the size of a node with the state, because an edit of the stack file has not reached its VM yet. */
 export function differences(

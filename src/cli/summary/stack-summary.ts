@@ -3,6 +3,8 @@ import { z } from "zod";
 import type { Versions } from "../../model/facts.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import type { BackupStatus, DataStatus, PauseCause } from "../../model/reported-status.ts";
+import type { Kubectl } from "../../operations/clients/kubectl.ts";
+import { quickKubectl } from "../../operations/clients/query-cluster.ts";
 import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import { readDownstreamMachines, stateOf } from "../../operations/managed/machine-states.ts";
@@ -128,18 +130,22 @@ export function sharedSummary(outputs: Record<string, unknown>): SharedSummary |
   return read.success ? { kind: "shared", ...read.data } : undefined;
 }
 
-/** Returns the summary of a stack; undefined if it was never deployed. */
+/**
+ * Returns the summary of a stack; undefined if it was never deployed.
+ * @param kubectl lists the nodes. @default a new request
+ */
 export async function summaryOf(
   folders: Folders,
   stack: string,
   outputs: StackOutputs,
+  kubectl?: Kubectl,
 ): Promise<ClusterSummary | SharedSummary | undefined> {
   if (stack === sharedStack) return sharedSummary(outputs);
   const files = clusterFiles(folders, stack);
   if (!existsSync(files.kubeconfig)) return clusterSummary(outputs, undefined, files);
   const { clusters: downstream = [] } = (outputs.downstream ?? {}) as { clusters?: string[] };
   const [states, downstreamMachines] = await Promise.all([
-    readNodeStates(files.kubeconfig),
+    readNodeStates(kubectl ?? quickKubectl(files.kubeconfig)),
     downstream.length > 0 ? readDownstreamMachines(files.kubeconfig, downstream) : undefined,
   ]);
   return clusterSummary(outputs, states, files, downstreamMachines);

@@ -1,9 +1,11 @@
 /** Finds certificates of add-ons that expire soon, and that no controller renews. */
 
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { readObject } from "../clients/kubectl.ts";
 import type { DataObject } from "../clients/objects.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
+import { foreignText } from "../observed/platform/foreign-text.ts";
 import { parseCertificate } from "./certificates.ts";
 import { hubbleIssuer, hubbleServerSecret } from "./hubble-certificates.ts";
 
@@ -39,19 +41,26 @@ function watchedSecret({ name, values }: InstalledAddon): WatchedSecret | undefi
 }
 
 /**
- * Returns a warning for each such certificate; none if the cluster does not answer, which the callers report.
+ * Returns a warning for each such certificate.
  * @param kubeconfig path of the file
+ * @param unread receives a warning for each certificate that cannot be read. @default the caller reports the outage
  */
 export async function expiringCertificates(
   kubeconfig: KubeconfigPath,
   addons: readonly InstalledAddon[],
   nowMs: number = Date.now(),
+  unread?: (warning: string) => void,
 ): Promise<string[]> {
   const warnings = addons.map(async (addon) => {
     const watched = watchedSecret(addon);
     if (!watched) return [];
     const place = ["secret", watched.secret, "--namespace", addon.namespace.name];
-    const secret = await readObject<DataObject>(quickKubectl(kubeconfig), ...place).catch(() => undefined);
+    const seen = await observe(() => readObject<DataObject>(quickKubectl(kubeconfig), ...place));
+    if (!seen.isKnown) {
+      unread?.(`cannot check when ${watched.subject} expires: ${foreignText().line(seen.reason)}`);
+      return [];
+    }
+    const secret = seen.value;
     if (!secret || secret.metadata.annotations?.["cert-manager.io/certificate-name"]) return [];
     const ends = watched.keys.flatMap((key) => parseCertificate(secret.data?.[key])?.validToDate.getTime() ?? []);
     const endMs = Math.min(...ends);

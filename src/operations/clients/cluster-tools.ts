@@ -2,6 +2,7 @@ import type { HealthCheck } from "../../config/health-check.ts";
 import { MissingCredential, noContexts } from "../../model/credentials.ts";
 import type { WarningLog } from "../../model/effects.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../util/private-folder.ts";
 import { requireTools } from "../../util/required-tools.ts";
 import { ApiEndpoints } from "./api-endpoints.ts";
@@ -11,6 +12,7 @@ import { kubectlFor } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
 import { MaintenanceTalosctl } from "./maintenance-talosctl.ts";
 import type { Progress } from "./progress.ts";
+import type { SharedAnswers } from "./shared-answers.ts";
 import { Talosctl } from "./talosctl.ts";
 
 /** A node before its cluster is split into `nodes` and `offline`. */
@@ -33,6 +35,8 @@ export interface RunningCluster {
   talosconfig: () => Promise<string>;
   /** Access to Kubernetes that needs no Talos API. @default none */
   storedKubeconfig?: () => Promise<KubeconfigText | undefined>;
+  /** Only set by `status`, whose checks share their requests. @default every check asks the cluster */
+  answers?: SharedAnswers;
 }
 
 export interface OperationOptions extends RecoveryOptions {
@@ -117,17 +121,19 @@ export class ClusterTools {
 
   /** Returns whether an interrupted first `up` has left nodes without a cluster, so there is nothing to protect. */
   async notBootstrapped(talosctl: Talosctl): Promise<boolean> {
-    const isEmpty = async (node: GateNode) =>
-      (await bootstrapState([node], talosctl)) === "empty" ||
-      ["maintenance", "installing"].includes(await talosctl.stage(node).catch(() => ""));
+    const isEmpty = async (node: GateNode) => {
+      if ((await bootstrapState([node], talosctl)) === "empty") return true;
+      const stage = await observe(() => talosctl.stage(node));
+      return stage.isKnown && ["maintenance", "installing"].includes(stage.value);
+    };
     return (await Promise.all(controlPlanesOf(this.cluster.nodes).map(isEmpty))).every(Boolean);
   }
 
   private async talosctl(write: Tools["write"]): Promise<Talosctl> {
-    const { talos, talosconfig, nodes, offline = [] } = this.cluster;
+    const { talos, talosconfig, nodes, offline = [], answers } = this.cluster;
     const names = [...nodes, ...offline].map(({ name }) => name);
     try {
-      return new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal, names);
+      return new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal, names, answers);
     } catch (error) {
       if (!(error instanceof MissingCredential)) throw error;
       return new MaintenanceTalosctl(talos, await write("talosconfig", noContexts), this.signal);

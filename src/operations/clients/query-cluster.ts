@@ -1,4 +1,5 @@
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { type Kubectl, kubectlFor, withKubectl } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
 
@@ -12,11 +13,8 @@ export function quickRequests(kubeconfig: KubeconfigPath): Kubectl {
   return (...args) => quickKubectl(kubeconfig)(...args);
 }
 
-/** Returns the JSON of `kubectl get`; undefined if the cluster does not answer. */
-export function queryCluster(kubeconfig: KubeconfigPath, ...args: string[]): Promise<string | undefined> {
-  return quickKubectl(kubeconfig)("get", ...args, "--output", "json").catch(() => undefined);
-}
-
-export function isKubernetesReady(kubeconfig: KubeconfigText): Promise<boolean> {
-  return withKubectl(kubeconfig, "Kubernetes", (kubectl) => new KubernetesNodes(kubectl).ready()).catch(() => false);
+export async function isKubernetesReady(kubeconfig: KubeconfigText): Promise<boolean> {
+  const ask = (kubectl: Kubectl) => new KubernetesNodes(kubectl).ready();
+  const isReady = await observe(() => withKubectl(kubeconfig, "Kubernetes", ask));
+  return isReady.isKnown && isReady.value;
 }

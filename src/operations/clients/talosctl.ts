@@ -8,6 +8,7 @@ import { talosHas } from "../../config/talos-versions.ts";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { ownPartitions } from "../../talos/nodes/system-partitions.ts";
 import { talosctlProgram } from "../../util/required-tools.ts";
@@ -17,6 +18,7 @@ import { LastingError } from "../../util/wait.ts";
 import { failedWith } from "./errors.ts";
 import { etcdServiceState } from "./etcd-membership.ts";
 import { type EtcdStatus, etcdStatusIn, isHealthyMember } from "./etcd-status.ts";
+import type { SharedAnswers } from "./shared-answers.ts";
 import { type Disk, parseResources, type TalosResource, type TalosType } from "./talos-resources.ts";
 import { machineStages, serviceStates, UnknownAnswer } from "./unknown-answer.ts";
 
@@ -109,17 +111,26 @@ export class Talosctl {
   private readonly talosconfig: string;
   private readonly signal?: AbortSignal;
   private readonly nodeNames: readonly string[];
+  private readonly answers?: SharedAnswers;
 
   /**
    * @param talos version of the release, which determines the `talosctl`
    * @param nodeNames of the cluster's nodes, none of which gets a change that is meant for another. @default none
+   * @param answers @default every call asks the node
    */
-  constructor(talos: string, talosconfig: string, signal?: AbortSignal, nodeNames: readonly string[] = []) {
+  constructor(
+    talos: string,
+    talosconfig: string,
+    signal?: AbortSignal,
+    nodeNames: readonly string[] = [],
+    answers?: SharedAnswers,
+  ) {
     this.talos = talos;
     this.program = talosctlProgram(talos);
     this.talosconfig = talosconfig;
     this.signal = signal;
     this.nodeNames = nodeNames;
+    this.answers = answers;
   }
 
   /**
@@ -295,11 +306,18 @@ export class Talosctl {
   private async getFromAny(node: NodeAddress, type: TalosType): Promise<string> {
     const question = ["get", type, "-o", "json"];
     const options = { timeoutSeconds: 10 };
-    const answer = await this.tryCall(node, question, options).catch(() => undefined);
+    const answer = await observe(() => this.tryCall(node, question, options));
+    if (answer.isKnown && answer.value.code === 0) return answer.value.stdout;
     // In maintenance mode, a machine has no certificate of the cluster and requires none.
-    const { stdout } =
-      answer?.code === 0 ? answer : await this.call(leased(node), [...question, "--insecure"], options);
-    return stdout;
+    const insecure = await this.tryCall(leased(node), [...question, "--insecure"], options);
+    if (insecure.code === 0) return insecure.stdout;
+    // A configured node always rejects the second request, so the error of the first one is the cause.
+    if (answer.isKnown && failedWith(insecure.stderr, "untrusted-client")) {
+      const { stderr } = answer.value;
+      if (failedWith(stderr, "grpc") && !failedWith(stderr, "tls"))
+        throw failure(`talosctl get ${type}`, node, answer.value);
+    }
+    throw failure(`talosctl get ${type}`, leased(node), insecure);
   }
 
   /** Applies the configuration in a file to a machine in maintenance mode. */
@@ -402,7 +420,8 @@ export class Talosctl {
 
   /** Returns the machine configuration of a running node, including its secrets. */
   async machineConfiguration(node: NodeAddress, options: RunOptions = {}): Promise<string> {
-    return String((await this.get(node, ["machineconfig", "v1alpha1"], options)).spec);
+    const read = async () => String((await this.get(node, ["machineconfig", "v1alpha1"], options)).spec);
+    return this.answers ? this.answers.machineConfiguration(node.address, read) : read();
   }
 
   /** Creates a new etcd cluster on this node. Returns `exists` if the node already has one. */

@@ -1,6 +1,8 @@
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { type Unmet, waitUntil } from "../../util/wait.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
@@ -25,9 +27,9 @@ export function factsOfState(state: string): { isReady?: boolean; isDown?: boole
 }
 
 /** Reads the state of a cluster's nodes, by name; undefined if it does not answer. */
-export async function readNodeStates(kubeconfig: KubeconfigPath): Promise<Map<string, NodeState> | undefined> {
-  const nodes = await new KubernetesNodes(quickKubectl(kubeconfig)).nodes().catch(() => undefined);
-  return nodes && new Map(nodes.map((node) => [node.name, stateOf(node)]));
+export async function readNodeStates(kubectl: Kubectl): Promise<Map<string, NodeState> | undefined> {
+  const nodes = await observe(() => new KubernetesNodes(kubectl).nodes());
+  return nodes.isKnown ? new Map(nodes.value.map((node) => [node.name, stateOf(node)])) : undefined;
 }
 
 export function stateOf({ ready, cordoned, cordonedByRun }: KubernetesNode): NodeState {
@@ -50,7 +52,7 @@ export function waitForNodes(
   cluster?: RunningCluster,
 ): Promise<string[]> {
   const unready = async (): Promise<Unmet[]> => {
-    const states = await readNodeStates(kubeconfig);
+    const states = await readNodeStates(quickKubectl(kubeconfig));
     if (!states) return ["the cluster is not available"];
     return nodes.flatMap((node) => {
       const state = states.get(node) ?? "not joined";

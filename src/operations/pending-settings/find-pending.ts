@@ -4,11 +4,13 @@
  */
 
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { ClusterTools, nodeOf, type Tools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { listObjects } from "../clients/kubectl.ts";
+import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { foreignText } from "../observed/platform/foreign-text.ts";
 import { readDisks } from "../observed/storage/disk-contents.ts";
 import { clusterChecks, hostChecks, nodeChecks, type RemainingOptions } from "./checks.ts";
@@ -48,7 +50,7 @@ async function askCluster(options: RemainingOptions, tools: Tools): Promise<Find
 }
 
 async function viewOf({ stack, cluster }: RemainingOptions, tools: Tools): Promise<ClusterView> {
-  const api = await tools.kubectl();
+  const api = cluster.answers ? new KubernetesNodes(cluster.answers.kubectl) : await tools.kubectl();
   const nodes = (await api.objects()).filter(
     ({ metadata, status }) =>
       cluster.nodes.some(({ name }) => name === metadata.name) &&
@@ -118,8 +120,8 @@ async function repaired(findings: readonly Finding[], tools: Tools): Promise<Fin
   const { kubectl } = await tools.kubectl();
   const left: Finding[] = [];
   for (const finding of findings) {
-    if (finding.repair) await finding.repair(kubectl).catch(() => left.push(finding));
-    else left.push(finding);
+    const { repair } = finding;
+    if (!repair || !(await observe(() => repair(kubectl))).isKnown) left.push(finding);
   }
   return left;
 }

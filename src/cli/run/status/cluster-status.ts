@@ -1,5 +1,7 @@
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { adviceText } from "../../../operations/etcd/advice.ts";
@@ -7,10 +9,10 @@ import { readEtcdSummary } from "../../../operations/etcd/summary.ts";
 import { readNodeVersions } from "../../../operations/observed/node-versions.ts";
 import { readTalosCauses, withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
 import { otherImages } from "../../../operations/observed/running-release.ts";
-import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
+import { storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
-import { readDifferences } from "../../summary/differences.ts";
+import { differences } from "../../summary/differences.ts";
 import { type ClusterSummary, isAvailable } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
 import { readStackVms, reportCopiedVms, type StackVms } from "./copied-vms.ts";
@@ -29,6 +31,8 @@ interface DeployedCluster {
   conditions: Condition[];
   /** Whether the cluster was deployed from a newer checkout. The stack file is then not compared with it. */
   isBehind: boolean;
+  /** Already has the list of nodes from which `summary` was made. */
+  answers: SharedAnswers;
 }
 
 /** The steps of `status` that ask a deployed cluster, its bucket and its repository. They complete the summary. */
@@ -38,7 +42,7 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
     locateCluster(run, clusterState),
     readStackVms(run, clusterState.deployed),
   ]);
-  const silent = run.isShutDown ? [] : await readHealth(cluster, running, vms);
+  const silent = run.isShutDown ? [] : await readHealth(cluster, { ...running, answers: cluster.answers }, vms);
   const examined = { run, clusterState, summary, store: storeOf(run.context.engine.folders, run.stack) };
   for (const part of statusOfFeatures()) await part.afterHealth?.(examined);
   reportOfflineNodes(cluster);
@@ -59,25 +63,26 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
  * @returns the nodes on which Talos does not answer. Further requests to them would only repeat that
  */
 async function readHealth(
-  { run, clusterState, summary, conditions }: DeployedCluster,
-  cluster: LocatedCluster,
+  { run, clusterState, summary, conditions, answers }: DeployedCluster,
+  cluster: RunningCluster,
   vms: StackVms,
 ): Promise<string[]> {
   const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
-  const silent = await readSilentNodes(run, { ...cluster, nodes: expected });
+  const silent = await readSilentNodes(run, { ...cluster, nodes: expected }, readyAmong(summary.nodes));
   const names = silent.map(({ node }) => node.name);
   const answering = { ...cluster, nodes: expected.filter(({ name }) => !names.includes(name)) };
   const [etcd, versions, ofTalos] = await Promise.all([
     readEtcdSummary(cluster),
-    readNodeVersions(cluster, isAvailable(summary) ? summary.kubeconfig : undefined),
+    readNodeVersions(cluster, isAvailable(summary) ? answers.kubectl : undefined),
     readTalosCauses(answering, readyAmong(summary.nodes)),
     addPlatform(
       run,
       clusterState.stack,
       clusterState.deployed,
       (run.plan?.config ?? clusterState.settings)?.rollout.healthChecks,
+      answers.kubectl,
     ),
-    // It gets its kubeconfig from a control plane node.
+    // The checks of downstream clusters get a kubeconfig from a control plane node.
     controlPlanesOf(answering.nodes).length > 0 && addRemaining(run, answering, clusterState.deployed),
   ]);
   summary.etcd = etcd;
@@ -96,25 +101,29 @@ function reportOfflineNodes({ run, summary }: DeployedCluster): void {
 
 async function reportCertificates({ run, summary }: DeployedCluster): Promise<void> {
   if (!isAvailable(summary)) return;
-  run.outcome.warnings.push(...(await expiringCertificates(summary.kubeconfig, run.plan?.addons ?? [])));
+  const warn = (...texts: string[]): void => void run.outcome.warnings.push(...texts);
+  warn(...(await expiringCertificates(summary.kubeconfig, run.plan?.addons ?? [], Date.now(), warn)));
 }
 
-async function reportStrandedObjects({ run, summary }: DeployedCluster): Promise<void> {
+async function reportStrandedObjects({ run, summary, answers }: DeployedCluster): Promise<void> {
   if (!isAvailable(summary)) return;
-  run.outcome.warnings.push(...(await strandedObjects(summary.kubeconfig, run.plan?.addons ?? [])));
+  run.outcome.warnings.push(...(await strandedObjects(answers.kubectl, run.plan?.addons ?? [])));
 }
 
 /** Compares the nodes with the stack file, except those whose VM has settings that are not in effect yet. */
-async function reportDifferences({ run, clusterState, summary }: DeployedCluster, vms: StackVms): Promise<void> {
-  if (!run.plan) return;
+async function reportDifferences(
+  { run, clusterState, summary, answers }: DeployedCluster,
+  vms: StackVms,
+): Promise<void> {
+  if (!run.plan || !isAvailable(summary)) return;
   const pending = summary.remaining?.flatMap(({ kind, nodes }) => (kind === "vm" ? nodes : [])) ?? [];
   const nodes = (clusterState.stored?.nodes ?? []).flatMap((node) => {
     const { ownership } = (vms.isKnown && vms.value.owned.find(({ claim }) => claim.name === node.name)) || {};
     const config = ownership?.kind === "own" ? ownership.guest.config : undefined;
     return pending.includes(node.name) ? [] : { ...node, config };
   });
-  const files = clusterFiles(run.context.engine.folders, run.stack);
-  run.outcome.warnings.push(...(await readDifferences(run.stack, run.plan.facts, files, nodes)));
+  const json = await answers.kubectl("get", "nodes", "--output", "json");
+  run.outcome.warnings.push(...differences(run.stack, json, run.plan.facts, nodes));
 }
 
 async function reportOtherImages(

@@ -3,12 +3,14 @@
 import { readFile } from "node:fs/promises";
 import type { HealthCheck } from "../../../config/health-check.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import type { Kubectl } from "../../../operations/clients/kubectl.ts";
+import { quickRequests } from "../../../operations/clients/query-cluster.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { checkCauses } from "../../../operations/health/check-causes.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { stateOf } from "../../../operations/observed/platform/causes.ts";
-import { observePlatformAt, unknownPlatform } from "../../../operations/observed/platform/read.ts";
+import { observePlatform, unknownPlatform } from "../../../operations/observed/platform/read.ts";
 import type { Cause, PlatformHealth } from "../../../operations/observed/platform/types.ts";
 import { readVolumeCauses } from "../../../operations/observed/platform/volume-causes.ts";
 import { expectedPlatform } from "../../../program/read/expected-platform.ts";
@@ -20,12 +22,17 @@ import { statusOfFeatures } from "./feature-status.ts";
 
 export const silent = "the Kubernetes API does not answer";
 
-/** Sets `summary.platform`. @param checks the user's health checks, which then count too */
+/**
+ * Sets `summary.platform`.
+ * @param checks the user's health checks, which then count too
+ * @param shared has the answers of other checks. @default every request goes to the cluster
+ */
 export async function addPlatform(
   run: StackRun,
   stack: EngineStack,
   deployed: Deployed,
   checks: readonly HealthCheck[] = [],
+  shared?: Kubectl,
 ): Promise<void> {
   const { plan } = run;
   const { summary, conditions = [] } = run.outcome;
@@ -41,11 +48,12 @@ export async function addPlatform(
   const withVolumes = plan ? nodesWithVolumes(plan) : [...deployed.nodes.keys()];
   // `up` reads the state without its secrets.
   const cluster = { ...clusterInState(deployed), talosconfig: () => readFile(summary.talosconfig, "utf8") };
+  const kubectl = shared ?? quickRequests(summary.kubeconfig);
   const [platform, failed, ofVolumes, ...lost] = await Promise.all([
-    observePlatformAt(summary.kubeconfig, expected, () => secretsOf(stack)),
+    observePlatform(kubectl, { ...expected, hasSharedLists: shared !== undefined }, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
     readVolumeCauses(cluster, withVolumes.filter(readyAmong(summary.nodes))),
-    ...statusOfFeatures().map((part) => part.losses?.(run, deployed, cluster, summary.kubeconfig) ?? []),
+    ...statusOfFeatures().map((part) => part.losses?.(run, deployed, cluster, kubectl) ?? []),
   ]);
   // Without a plan, a silent node may have no volume at all.
   const unmounted = ofVolumes.filter(({ state }) => plan || state !== "unknown");

@@ -3,9 +3,12 @@ import { describeCanaries, nodesToCome } from "../../../model/canaries.ts";
 import { storedCheckout } from "../../../model/checkout.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { stopsRun } from "../../../model/verdict.ts";
+import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { describeCondition } from "../../../operations/conditions/conditions.ts";
 import { sharedStack } from "../../../program/names.ts";
+import { clusterFiles } from "../../cluster-state/cluster-files.ts";
 import { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../../cluster-state/expiry.ts";
 import { checkoutVerdicts } from "../../conditions/checkout.ts";
@@ -23,7 +26,8 @@ import { undeployedWarnings } from "./undeployed.ts";
 /** The steps of `status` for one stack. They compare it with its stack file, without running the program. */
 export async function status(run: StackRun): Promise<void> {
   const { outcome } = run;
-  const clusterState = await readDeployment(run);
+  const answers = new SharedAnswers(quickRequests(clusterFiles(run.context.engine.folders, run.stack).kubeconfig));
+  const clusterState = await readDeployment(run, answers);
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
   if (clusterState && summary) reportUpgrade(run, summary, clusterState.stack.deployed);
   const conditions = await reportConditions(run, clusterState?.stack, summary);
@@ -33,7 +37,7 @@ export async function status(run: StackRun): Promise<void> {
   if (clusterState && conditions.length === 0 && !isBehind)
     outcome.warnings.push(...(await undeployedWarnings(run, clusterState)));
 
-  if (clusterState && summary) await examineCluster({ run, clusterState, summary, conditions, isBehind });
+  if (clusterState && summary) await examineCluster({ run, clusterState, summary, conditions, isBehind, answers });
   if (run.stack === sharedStack)
     outcome.warnings.push(...(await unusedImageNotices(run, clusterState?.outputs ?? {}, orrery("images --prune"))));
   // Imported on demand, because it loads the Pulumi SDK.
@@ -44,7 +48,7 @@ export async function status(run: StackRun): Promise<void> {
 }
 
 /** Reads the state, saves the credentials in it, and sets the summary. Returns undefined if the stack does not exist. */
-async function readDeployment(run: StackRun): Promise<ClusterState | undefined> {
+async function readDeployment(run: StackRun, answers: SharedAnswers): Promise<ClusterState | undefined> {
   const { engine } = run.context;
   run.begin("reading");
   const stack = await engine.open(run.stack);
@@ -54,7 +58,7 @@ async function readDeployment(run: StackRun): Promise<ClusterState | undefined> 
   const outputs = clusterState?.outputs ?? {};
   run.outcome.warnings.push(...expiryNotices(run.stack, outputs));
   await clusterState?.saveCredentials();
-  run.outcome.summary = await summaryOf(engine.folders, run.stack, outputs);
+  run.outcome.summary = await summaryOf(engine.folders, run.stack, outputs, answers.kubectl);
   return clusterState;
 }
 

@@ -1,13 +1,13 @@
 /** Warns about the user's Services without an address, and routes without a parent. They do not count as health. */
+
 import type { AddonPlan, KubernetesObject } from "../../../addons/addon.ts";
-import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { observe } from "../../../model/observation.ts";
-import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import { readStranded } from "../../../operations/references/stranded.ts";
 
-export async function strandedObjects(kubeconfig: KubeconfigPath, addons: readonly AddonPlan[]): Promise<string[]> {
+export async function strandedObjects(kubectl: Kubectl, addons: readonly AddonPlan[]): Promise<string[]> {
   const own = addons.flatMap(({ objectsBefore, objects }): KubernetesObject[] => [...objectsBefore, ...objects]);
-  const found = await observe(() => readStranded(quickRequests(kubeconfig), own));
+  const found = await observe(() => readStranded(kubectl, own));
   return found.isKnown ? found.value : [`cannot check Services and routes: ${foreignText().line(found.reason)}`];
 }

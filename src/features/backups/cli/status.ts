@@ -1,5 +1,4 @@
 import type { Status } from "../../../cli/run/status/feature-status.ts";
-import { quickRequests } from "../../../operations/clients/query-cluster.ts";
 import { readLostCauses } from "../operations/data/lost-causes.ts";
 import { backupsIn } from "../operations/data/record.ts";
 import { backupText } from "./backup-status.ts";
@@ -11,9 +10,9 @@ import { keepGoodBackupsOf } from "./up/good-backups.ts";
 import { markLostVolumes, reportAbandonedRestore } from "./up/records.ts";
 
 export default {
-  losses({ stack, plan }, deployed, cluster, kubeconfig) {
+  losses({ stack, plan }, deployed, cluster, kubectl) {
     const items = plan?.backups?.items ?? backupsIn(deployed.outputs?.())?.items;
-    return readLostCauses(cluster, quickRequests(kubeconfig), { cluster: stack, items });
+    return readLostCauses(cluster, kubectl, { cluster: stack, items });
   },
   afterHealth: reportSnapshots,
   afterMachines: reportDataBackups,

@@ -14,9 +14,10 @@ import { requireCredential } from "../../../model/credentials.ts";
 import { messageOf } from "../../../model/message.ts";
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
 import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import { checkCauses } from "../../../operations/health/check-causes.ts";
 import { readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
-import { observePlatformAt, unknownPlatform } from "../../../operations/observed/platform/read.ts";
+import { observePlatform, unknownPlatform } from "../../../operations/observed/platform/read.ts";
 import { readTalosCauses, withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
 import type { ExpectedAddon, PlatformHealth } from "../../../operations/observed/platform/types.ts";
 import { readVolumeCauses } from "../../../operations/observed/platform/volume-causes.ts";
@@ -53,20 +54,22 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", requireCredential(await cluster.storedKubeconfig?.(), "kubeconfig"));
+      const { kubectl } = new SharedAnswers(quickRequests(file));
       const backups = {
         cluster: fullName({ stack: run.stack, cluster: name }),
         items: downstream?.clusters.find((each) => each.name === name)?.backups?.items,
       };
+      const warn = (text: string): void => void run.outcome.warnings.push(`downstream cluster ${name}: ${text}`);
       const [platform, ofTalos, ofVolumes, failed, expiring, lost, stranded] = await Promise.all([
-        observePlatformAt(file, expected, () => secretsOf(stack)),
+        observePlatform(kubectl, { ...expected, hasSharedLists: true }, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
         readVolumeCauses(cluster, hasVolumes ? nodes.map((node) => node.name).filter(readyAmong(nodes)) : []),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
-        expiringCertificates(file, downstream?.addons[name] ?? []),
-        readLostCauses(cluster, quickRequests(file), backups),
-        strandedObjects(file, downstream?.addons[name] ?? []),
+        expiringCertificates(file, downstream?.addons[name] ?? [], Date.now(), warn),
+        readLostCauses(cluster, kubectl, backups),
+        strandedObjects(kubectl, downstream?.addons[name] ?? []),
       ]);
-      run.outcome.warnings.push(...[...expiring, ...stranded].map((text) => `downstream cluster ${name}: ${text}`));
+      for (const text of [...expiring, ...stranded]) warn(text);
       return withTalosCauses(withFailed(platform, [...ofVolumes, ...failed], lost), ofTalos);
     }).catch((error: unknown) => unknownPlatform(expected, messageOf(error)));
   };

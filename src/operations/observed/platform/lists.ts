@@ -77,7 +77,10 @@ export async function readPage<T>(
   );
 }
 
-export async function listBuiltIn(kubectl: Kubectl, kind: string): Promise<SeenObject[]> {
+/** @param hasSharedLists whether `kubectl` already has the lists that other checks read in full */
+export async function listBuiltIn(kubectl: Kubectl, kind: string, hasSharedLists = false): Promise<SeenObject[]> {
+  if (hasSharedLists && ["Node", "DaemonSet", "PersistentVolumeClaim"].includes(kind))
+    return (await listObjects<SeenObject>(kubectl, `${kind.toLowerCase()}s`, "--all-namespaces")).map(trimmed);
   const apiVersion = builtInKinds[kind] ?? "";
   const path = `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}/${kind.toLowerCase()}s`;
   const objects: SeenObject[] = [];

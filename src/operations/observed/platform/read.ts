@@ -2,12 +2,11 @@
 
 import { cli } from "../../../config/command-name.ts";
 import { clusterTimeMs } from "../../../model/cluster-time.ts";
-import type { KubeconfigPath, KubeconfigText } from "../../../model/kubeconfig.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { deployedReleaseNames, unfinishedReleases } from "../../clients/helm-storage.ts";
 import { type Kubectl, listObjects, withKubectl } from "../../clients/kubectl.ts";
-import { quickRequests } from "../../clients/query-cluster.ts";
 import { judgePlatform } from "./causes.ts";
 import { certificateProblem, isCertificate, issuanceTypes } from "./certificates.ts";
 import { hasLostDns } from "./cluster-dns.ts";
@@ -62,15 +61,6 @@ export function observePlatformWith(
   return withKubectl(kubeconfig, "cannot read the add-ons", (kubectl) => observePlatform(kubectl, expected, secrets));
 }
 
-/** Like {@link observePlatform}, with a short timeout for each request. @param kubeconfig path of the file */
-export function observePlatformAt(
-  kubeconfig: KubeconfigPath,
-  expected: ExpectedPlatform,
-  secrets: () => Promise<readonly string[]>,
-): Promise<PlatformHealth> {
-  return observePlatform(quickRequests(kubeconfig), expected, secrets);
-}
-
 export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): PlatformHealth {
   const reason = `cannot read the add-ons: ${foreignText().line(failure)}`;
   const next = `check the access with \`${cli("kubectl")} get deployments --all-namespaces\``;
@@ -90,7 +80,7 @@ export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): 
 async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
   const { addons, isInstalling, withCharts } = expected;
   const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
-  const builtInLists = Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind)));
+  const builtInLists = Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind, expected.hasSharedLists)));
   const customTypes = addons.flatMap((addon) => customTypesOf(addon, expected));
   const [lists, custom, pods, services, unfinished] = await Promise.all([
     builtInLists,

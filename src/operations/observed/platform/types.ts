@@ -56,6 +56,8 @@ export interface ExpectedPlatform {
   withCharts?: boolean;
   /** Whether only the delivery counts. A push must not wait for a certificate or an address of a gateway. @default false */
   isDelivery?: boolean;
+  /** Whether `kubectl` is that of `SharedAnswers`, which reads some lists in full anyway. @default false */
+  hasSharedLists?: boolean;
 }
 
 /** An object of any kind, with the fields that decide its readiness. */
