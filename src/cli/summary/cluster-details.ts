@@ -123,7 +123,7 @@ function certificatesOf({ kubeconfig, talosconfig }: Running): ClusterDetails["c
   });
 }
 
-/** Discards the error, because that of a parser can quote a key. */
+/** Returns undefined if parsing fails. The error is dropped, because it can quote a private key. */
 function attempt<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -34,7 +34,7 @@ export interface GuestStatus {
 
 export interface DataCenter {
   hosts: HostStatus[];
-  /** Those that the credentials can see. */
+  /** The guests that the Proxmox VE credentials can see. */
   guests: GuestStatus[];
   /** Reason why an endpoint was not read. Its hosts are then those of the stack file. */
   problem?: string;

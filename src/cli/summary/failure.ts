@@ -1,3 +1,4 @@
+/** Turns the errors of a failed Pulumi operation into causes and a next step for the user. */
 import { cli, cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { decodeProgress, type FailureReason, failureReasonOf } from "../../model/reports.ts";

@@ -1,4 +1,4 @@
-/** Judges what `status` has read of a cluster. Pure functions. */
+/** Derives the overall health of a cluster from the data that `status` has read. Pure functions. */
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { etcdProblems } from "../../operations/etcd/summary.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
@@ -7,9 +7,9 @@ import type { PlatformHealth } from "../../operations/observed/platform/types.ts
 import { causesOf } from "./platform-text.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 
-/** `--json` prints it. */
+/** The health of a cluster, as `--json` prints it. */
 export interface Health {
-  /** Of nodes, etcd and machines. */
+  /** Only covers the nodes, etcd and the machines of downstream clusters. */
   state: "healthy" | "degraded" | "unreachable" | "shut down";
   /** Also counts add-ons, conditions of nodes and health checks. Absent if they were not asked for. */
   overall?: PlatformHealth["state"];
@@ -19,7 +19,7 @@ export interface Health {
   problems: string[];
 }
 
-/** What does not answer is never healthy. Nodes that the stack file marks as offline do not count. */
+/** A component that does not answer never counts as healthy. Nodes that the stack file marks as offline are ignored. */
 export function healthOf(summary: ClusterSummary, conditions: readonly Condition[]): Health {
   const { nodes: all, etcd, downstream, platform } = summary;
   const nodes = all.filter(({ offline }) => !offline);
@@ -53,7 +53,7 @@ export function healthOf(summary: ClusterSummary, conditions: readonly Condition
   return { state, ...(platform && { overall }), text, problems };
 }
 
-/** Returns the problems of a cluster without a host's maintenance, which the cluster can be working through. */
+/** Returns the problems of a cluster except a host's maintenance, during which the cluster can keep working. */
 export function withoutMaintenance(problems: readonly string[], conditions: readonly Condition[] = []): string[] {
   return problems.filter((problem) => !conditions.some(({ kind, text }) => kind === "maintenance" && text === problem));
 }

@@ -11,7 +11,7 @@ import type { ListedGuest } from "../../proxmox/vms/vm-inventory.ts";
 import type { VmOwnership } from "../../proxmox/vms/vm-ownership.ts";
 
 export interface SeenNode extends SilentNode {
-  /** Whether Kubernetes reports it as ready, which it does for a minute after a loss. */
+  /** Whether Kubernetes reports the node as ready, which it still does for a minute after the node went down. */
   isReady: boolean;
   /** @default it is bare metal */
   vm?: {
@@ -35,7 +35,10 @@ export interface MachineState {
 const guide = "docs/lost-nodes.md";
 const meanwhile = `to continue without it, see ${guide}#a-machine-that-waits-for-repair`;
 
-/** @param areAllStopped whether all silent nodes are stopped VMs. `power-on` waits for every node */
+/**
+ * @param areAllStopped whether all silent nodes are stopped VMs. Only then does `power-on` help, because it waits for
+ * every node
+ */
 export function machineState({ node, answer, vm }: SeenNode, stack: string, areAllStopped: boolean): MachineState {
   const up = `run \`${orrery(`up ${stack} --only --refresh`)}\``;
   const restores = "and prints the command that restores each lost volume";

@@ -30,7 +30,7 @@ export function nextSteps(outcome: RunOutcome, brief: readonly StackOutcome[]): 
   const change = `change ${first.definedByProgram ? "your program" : `Pulumi.${first.stack}.yaml`}, then: ${preview}`;
   const pods = `${cli("kubectl", first.stack)} get pods -A`;
   if (outcome.lab) return [change, pods, ...(outcome.verb === "status" ? [] : [orrery("status")])];
-  // The talosconfig names no nodes.
+  // The talosconfig has no default nodes, so the talosctl command must name one.
   return [
     pods,
     needsRealCluster(`${cli("talosctl", first.stack)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`),

@@ -36,7 +36,7 @@ export function renderOutcome(outcome: RunOutcome, folder: string, isOverview = 
 
 function renderStack(outcome: RunOutcome, stack: StackOutcome, folder: string, isShort: boolean): string {
   const lines = [headline(outcome, stack)];
-  // Conditions have warnings, with their ways out.
+  // Conditions are left out, because each one is printed as a warning with its next step.
   const problems = stack.health?.problems.filter((problem) => !stack.conditions?.some(({ text }) => text === problem));
   for (const problem of problems ?? []) lines.push(`  problem: ${problem}`);
   if (stack.summary?.kind === "cluster") lines.push(...platformLines(stack.summary, stack.health?.state));
@@ -91,7 +91,9 @@ function releasesText({ releases }: SharedSummary): string {
     .join(", ");
 }
 
-/** A preview that has only failed for its refusals has a plan too. */
+/**
+ * Returns whether there are planned changes to print. A preview that only failed because a guard refused has them too.
+ */
 function hasPlan({ result, comparison, changes }: StackOutcome): boolean {
   return result === "planned" || (result === "failed" && comparison !== undefined && changes.length > 0);
 }

@@ -35,7 +35,10 @@ export interface StackOutcome extends Plan {
   restores?: string[];
   /** Commits of `up --push`, and the files that differ from the stack file. Absent if no repository was read. */
   git?: { repository: string; pushed: { commit: string; files: string[] }[]; outdated: string[] };
-  /** What is going on with a cluster. Absent if nothing is, and in runs of the engine that did not have to ask. */
+  /**
+   * Ongoing operations, such as a shutdown or a host's maintenance. Absent if there are none, and in runs of the engine
+   * that did not need to read them.
+   */
   conditions?: Condition[];
   /** Only in the status of a deployed cluster. */
   health?: Health;

@@ -27,7 +27,8 @@ export function explainSilence(situation: Situation): { causes: Cause[]; warning
   const working = all.filter(({ kind, isReady }) => isReady && (kind === "silent" || kind === "faulty"));
   const broken = all.filter((each) => !working.includes(each));
   const quorum = lostQuorum(situation, all);
-  // If nothing answers at all, the cause is more likely on this side. A single machine can also just be down.
+  // If no node answers, the cause is probably the network of the machine that runs `status`. A single node can also
+  // just be down.
   const isCutOff = !hasKubernetes && all.length === probed && all.every(({ answer }) => isNoAnswer(answer));
   const unexplained = broken.filter(({ kind }) => kind === "silent");
   const cutOff = isCutOff && unexplained.length > 1 ? unexplained : [];
@@ -83,7 +84,7 @@ function workingWarnings(nodes: Explained[]): string[] {
   ];
 }
 
-/** Returns undefined unless something proves the loss. Silence alone can also be a fault of the network. */
+/** Reports that etcd has lost its quorum, if there is proof. Nodes that do not answer can also mean a network fault. */
 function lostQuorum({ controlPlanes, etcd, hasKubernetes }: Situation, all: Explained[]): Cause | undefined {
   if (etcd?.hasLeader) return undefined;
   const voters = controlPlanes.filter(({ name }) => !etcd?.learners?.includes(name));

@@ -1,3 +1,4 @@
+/** Builds the summary that commands print for a stack, from its outputs and the live state of its nodes. */
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../model/facts.ts";
@@ -80,7 +81,7 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
   }[];
   nodes: (z.output<typeof node> & {
     state: NodeState;
-    /** Only from `status`: those that the node runs, as far as they are known. */
+    /** Only from `status`: the versions that the node runs, as far as they are known. */
     versions?: Partial<Versions>;
   })[];
   kubeconfig: KubeconfigPath;

@@ -18,7 +18,7 @@ export function serverFlags(address: string): string[] {
  */
 export class ApiEndpoints {
   private readonly controlPlanes: readonly NodeAddress[];
-  /** Undefined stands for the endpoint. */
+  /** The control plane node that answered last; undefined for the endpoint in the kubeconfig. */
   private lastAnswered?: NodeAddress;
 
   /** @param controlPlanes whose addresses can change during a run */

@@ -11,11 +11,13 @@ export interface SystemGoal extends Versions {
   installer: string;
   /** @default unknown */
   content?: Pick<NodeImage, "extensions" | "kernelArguments" | "overlay">;
-  /** Talos version whose form the cluster's configurations have. */
+  /** Talos version whose format the cluster's machine configurations have. */
   form: string;
   /** Whether the cluster gets a new etcd. */
   isNewCluster: boolean;
-  /** Whether a running etcd ends up with two members, of which none can reboot. @default false */
+  /**
+   * Whether a running etcd ends up with two members, so that neither can reboot without losing quorum. @default false
+   */
   hasEtcdPair?: boolean;
 }
 

@@ -15,7 +15,7 @@ import type { Progress } from "./progress.ts";
 import type { SharedAnswers } from "./shared-answers.ts";
 import { Talosctl } from "./talosctl.ts";
 
-/** A node before its cluster is split into `nodes` and `offline`. */
+/** A node that can be online or offline, before it is sorted into `nodes` or `offline` of a `RunningCluster`. */
 export type AnyNode = GateNode & { isOffline?: true };
 
 /** A running cluster with access to it. Credentials are read when they are needed, never in a preview. */
@@ -23,7 +23,7 @@ export interface RunningCluster {
   name: string;
   talos: string;
   nodes: GateNode[];
-  /** Further nodes, whose machines wait for repair. @default none */
+  /** Nodes that the stack file marks as offline, because their machines wait for repair. @default none */
   offline?: GateNode[];
   /** True until the first bootstrap has succeeded, so there is nothing to protect. @default false */
   isNew?: boolean;
@@ -46,7 +46,7 @@ export interface OperationOptions extends RecoveryOptions {
   drainTimeoutSeconds: number;
   /** Disruption budgets whose pods a drain can delete. @default none */
   overrideBudgets?: readonly string[];
-  /** Only changes a node while all others are ready, and only removes one that can be drained. */
+  /** If true, a node is only changed while all others are ready, and only removed if it can be drained. */
   requireReady: boolean;
   log: WarningLog;
   /** Receives a drain, a reboot or a deletion before it happens, for a run without a preview. @default not reported */
@@ -106,7 +106,7 @@ export class ClusterTools {
     requireTools(this.cluster.talos);
     return withPrivateFolder(async ({ write }) => {
       const talosctl = await this.talosctl(write);
-      // Writing the file again would empty it for calls that are in progress.
+      // The kubeconfig is only written once, because rewriting it would truncate it while kubectl reads it.
       let api: Promise<KubernetesNodes> | undefined;
       const kubectl = () => {
         api ??= this.kubectl(talosctl, write).catch((error: unknown) => {

@@ -18,7 +18,10 @@ export interface KubernetesNode {
   cordonedByTalos?: boolean;
   /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
   isCatchingUp?: boolean;
-  /** True if that is because its machine has joined with the Talos that was on its disk. @default false */
+  /**
+   * True if the node is catching up because it joined with the Talos version that was already on its disk. @default
+   * false
+   */
   isReused?: boolean;
   /** True if an unfinished upgrade has left {@link outdatedTaint} on it. @default false */
   hasOutdatedTaint?: boolean;
@@ -36,7 +39,10 @@ export interface KubernetesNode {
   bootId?: string;
   /** Changes that this program has prepared during that boot, for the next one. @default nothing */
   pending?: Partial<Record<Pending, string>>;
-  /** Installer that wrote its disk in an earlier boot, if no run has seen the node return from that. @default none */
+  /**
+   * Installer image that wrote the node's disk in an earlier boot, if no run has seen the node come back since.
+   * @default none
+   */
   unconfirmedSystem?: string;
 }
 

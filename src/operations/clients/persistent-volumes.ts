@@ -19,7 +19,7 @@ export function claimLabel({ metadata, spec: { claimRef } }: VolumeObject): stri
   return claimRef ? `PVC ${claimRef.namespace}/${claimRef.name}` : `volume ${metadata.name}`;
 }
 
-/** Returns the volumes that would be deleted with their claim. Those that have lost it are already being deleted. */
+/** Returns the PVs that would be deleted with their PVC. PVs whose PVC is gone are already being deleted. */
 export function deletableVolumes(volumes: readonly VolumeObject[], drivers: readonly string[]): VolumeObject[] {
   return volumes.filter(
     (volume) =>

@@ -1,4 +1,6 @@
-/** Reports what a wait is waiting for. The errors of tools are only for its failure, and for `--verbose`. */
+/**
+ * Reports the progress of a wait. Errors of kubectl and talosctl are only shown if the wait fails, or with `--verbose`.
+ */
 
 import { messageOf } from "../../model/message.ts";
 import { RequestError } from "../../model/request-error.ts";

@@ -31,7 +31,8 @@ export async function kubeconfigOfProvider(settings: ProviderSettings): Promise<
 
   const { code, stdout } = await withPrivateFolder(async ({ write }) => {
     const path = isContent ? await write("kubeconfig", given) : given.replace(/^~(?=\/)/, homedir());
-    // Without `--minify`, a missing file of any other context is an error. With it, the other clusters are gone.
+    // Without `--minify`, kubectl fails if a file of any other context is missing. With it, kubectl drops all other
+    // clusters, so it cannot be used if the provider names a cluster.
     const scope = cluster ? [] : ["--minify", ...(context ? [`--context=${context}`] : [])];
     const env = { ...toolEnvironment(), ...(path && { KUBECONFIG: path }) };
     return run("kubectl", ["config", "view", "--flatten", ...scope, "--output", "json"], { env });

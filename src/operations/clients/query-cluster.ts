@@ -8,7 +8,7 @@ export function quickKubectl(kubeconfig: KubeconfigPath): Kubectl {
   return kubectlFor(kubeconfig, AbortSignal.timeout(15_000));
 }
 
-/** Like {@link quickKubectl}, with the timeout for each request. */
+/** Like {@link quickKubectl}, but the timeout starts again for each request. */
 export function quickRequests(kubeconfig: KubeconfigPath): Kubectl {
   return (...args) => quickKubectl(kubeconfig)(...args);
 }

@@ -91,10 +91,13 @@ export interface ServiceStatus {
   pid: string;
 }
 
-/** For requests that are repeated. Without a running etcd, those for its state never get a response. */
+/** Short timeout for requests that are polled. Requests for the state of etcd never return while etcd does not run. */
 const quick: RunOptions = { timeoutSeconds: 10 };
 
-/** Requests that only read. Those for etcd are missing, because they hang wherever it does not run. */
+/**
+ * Read-only requests, which are retried after a timeout. `etcd` commands are not, because they hang on any node where
+ * etcd does not run.
+ */
 const repeatable = /^(get |version$|list |containers |kubeconfig -$|service \S+$|apply-config .*--dry-run)/;
 
 /** Requests that stop or change the configured machine that gets them. A machine in maintenance mode has no name. */

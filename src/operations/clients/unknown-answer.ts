@@ -1,4 +1,4 @@
-/** Answers of a Talos version that has changed since Orrery was written. No wait turns them into known ones. */
+/** Handles answers of a Talos version that is newer than Orrery. Retrying cannot help, so the error ends any wait. */
 import { minorsAhead, supportedTalos } from "../../config/compatibility.ts";
 import { LastingError } from "../../util/wait.ts";
 

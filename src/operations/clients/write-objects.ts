@@ -1,4 +1,7 @@
-/** Writes the objects of backups and restores. They go through files, because arguments are public. */
+/**
+ * Writes the objects of backups and restores. kubectl reads them from files, because every user of the machine can see
+ * a command's arguments.
+ */
 
 import type { KubernetesObject } from "../../model/facts.ts";
 import { withPrivateFolder } from "../../util/private-folder.ts";

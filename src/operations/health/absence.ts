@@ -20,7 +20,7 @@ import { waitsForNetwork } from "./health.ts";
 export interface Timeouts {
   /** For a machine to respond. A machine that is off is ignored. */
   answer: number;
-  /** The same for a machine that this run has created. */
+  /** For a machine that this run has created to respond. */
   boot: number;
   /** For the kubelet of a running machine to register its node. */
   registration: number;

@@ -1,3 +1,4 @@
+/** Builds the errors of the gate, which only lets a node change while the cluster can tolerate losing it. */
 import { cli, settingsPlace } from "../../config/command-name.ts";
 import { rolloutSetting } from "../../config/rollout.ts";
 import { messageOf } from "../../model/message.ts";

@@ -19,11 +19,11 @@ export const provenSeconds = 20;
 /** Time in which a leader renews its lease: every two seconds by default. */
 const renewalSeconds = 3;
 const renewalPollSeconds = 0.5;
-/** Each one restarts the leader, with a growing delay. */
+/** Maximum number of handovers. Each handover restarts the leader, with a growing back-off. */
 const mostHandovers = 3;
-/** Time for all handovers. */
+/** Minimum timeout, which is long enough for all handovers. */
 const leastSeconds = 120;
-/** Holder that never renews, so that the leader stops and a standby follows. */
+/** A lease holder that never renews the lease, so that the leader exits and a standby takes over. */
 const nobody = "orrery-handover";
 
 /** Settings from which Talos derives the two static pods. */

@@ -122,7 +122,7 @@ async function checkOnce(
       const pods = serves ? await asked.pods : ((await optionalDetail(Promise.resolve(asked.pods))) ?? []);
       for (const [component, what] of Object.entries(components)) {
         const annotations = wanted?.get(component);
-        // The other two can be disabled.
+        // The controller manager and the scheduler can be disabled.
         if (!annotations && component !== "kube-apiserver") continue;
         const pod = pods.find((each) => each.name === `${component}-${name}`);
         if (!annotations || !pod || !runsWith(pod, annotations, stale)) {
@@ -156,7 +156,10 @@ async function checkOnce(
   }
 }
 
-/** The annotations are counters that start again at a boot, so they can match a pod from before it. */
+/**
+ * Returns whether a static pod runs with its current configuration. The annotations are counters that restart at every
+ * boot, so a container from before the reboot can match them too, and is excluded.
+ */
 function runsWith(pod: MirrorPod, annotations: Record<string, string>, stale: Before | undefined): boolean {
   const isCurrent = Object.entries(annotations).every(([key, value]) => pod.annotations[key] === value);
   const works = pod.ready || pod.waitsForApi;

@@ -1,3 +1,4 @@
+/** Reads from Kubernetes whether nodes are ready or cordoned, and waits until they are ready. */
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
 import { type Unmet, waitUntil } from "../../util/wait.ts";

@@ -26,7 +26,7 @@ export interface Etcd {
   members: Member[];
 }
 
-/** How a node goes away. */
+/** The node that goes down, and how. */
 interface Absence {
   node: string;
   /** Whether its member stops for certain. */
@@ -47,7 +47,7 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
     const isPlanned = planned.some((each) => each.node.name === name);
     return `${name || id} is still an etcd learner${isPlanned ? ` (${learnerHint(name)})` : ""}`;
   };
-  // A reboot would end its promotion.
+  // A reboot would interrupt the promotion of the node's own learner.
   const own = learners.find(({ name }) => shortName(name) === shortName(node));
   if (own && interrupts) return [awaited(own)];
   // Once the learners vote, the cluster survives the absence of its first member.
@@ -61,7 +61,8 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   const remaining = others.length - unhealthyIn(others).length;
   if (remaining >= needed) return [];
   const unhealthy = unhealthyIn(voters);
-  // Two members need each other, so such a cluster could otherwise never change.
+  // Two members lose their quorum without either one, so they could never change unless changes without an interruption
+  // pass.
   const isHealthyPair = members.length === 2 && unhealthy.length === 0;
   if (isHealthyPair && !interrupts) return [];
   return [

@@ -23,9 +23,9 @@ export class MissingCopiesError extends Error {}
 
 export class StorageRecovery {
   private readonly offline: readonly string[];
-  /** First time of Rook's check that was seen since a node returned, by Ceph cluster. Only later ones count. */
+  /** For each Ceph cluster, the first `lastChecked` that was seen after a node returned. Only later reports count. */
   private readonly firstChecked = new Map<string, string | undefined>();
-  /** Whether all data has had enough nodes since then, so that only time is missing. */
+  /** Whether there have been enough nodes for all replicas since a node returned, so that recovery only takes time. */
   private hasEnoughNodes = false;
 
   constructor(offline: readonly string[]) {

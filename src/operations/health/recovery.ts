@@ -73,7 +73,7 @@ export class Recovery {
   }
 }
 
-/** A check without objects fails, because a typo would disable it. */
+/** Runs a health check of the user. It fails if it matches no object, because a typo would otherwise disable it. */
 async function ownReasons(check: HealthCheck, path: string, kubectl: Kubectl): Promise<string[]> {
   const { resource, namespace, name, selector, fields = {} } = check;
   const { condition = Object.keys(fields).length > 0 ? undefined : "Ready" } = check;

@@ -112,7 +112,10 @@ export class Tolerance {
     }
   }
 
-  /** Only an earlier run can have made a kubelet crash unnoticed, so a node that has no such fault is not asked again. */
+  /**
+   * Returns the nodes whose kubelet is unhealthy. Only an earlier run can have caused such a crash unnoticed, so a node
+   * is not asked again once it has passed this check.
+   */
   private async crashingKubelets(nodes: GateNode[], talosctl: Talosctl): Promise<Facts["crashingKubelets"]> {
     const unknown = nodes.filter(({ name }) => !this.asked.has(name));
     const problems = unknown.map(async (node) => {

@@ -1,12 +1,12 @@
 import { pauses } from "../../util/clock.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 
-/** Age up to which a request can serve another worker. Any node's own answer is as old when its change begins. */
+/** Maximum age of a request that another worker can join. A node's own answer is just as old when its change begins. */
 const freshMs = 1_000;
 
 /**
- * A request whose answer is the same for all workers of a wave. A worker joins one that has just begun, and has not
- * been answered yet, so no answer is ever kept. A control plane node always asks for itself.
+ * Shares one request between the worker nodes that change together in a wave. A worker only joins a request that has
+ * just begun and is still in flight, so no answer is cached. A control plane node always sends its own request.
  */
 export class WaveRequest<T> {
   private running?: { startedMs: number; answer: Promise<T> };

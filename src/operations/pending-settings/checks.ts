@@ -74,7 +74,9 @@ export function isWarnedByProgram({ kind, addon }: Remaining): boolean {
   return kind === "vm" || kind === "host-name" || (kind === "disk-name" && addon !== undefined);
 }
 
-/** No `up` gives a deployed node its first domain. */
+/**
+ * Reports a node whose host name lacks the planned domain. `up` never adds a domain to a deployed node that has none.
+ */
 function hostNameFindings({ node: { name, role }, plan, configuration }: NodeView): Finding[] {
   const wanted = plan?.isKept ? undefined : plan?.hostName;
   if (!wanted || namingOf(configuration).hostName !== name || wanted === name) return [];

@@ -12,7 +12,7 @@ export interface ClusterView {
   stack: string;
   /** The command with which the user runs kubectl against this cluster. */
   kubectl: string;
-  /** Nodes that are ready. Others have their own report. */
+  /** Nodes that are ready. Nodes that are not ready are reported elsewhere. */
   nodes: readonly NodeObject[];
   /**
    * Lists objects; none if the cluster does not have the type. All checks share the answer.
@@ -48,7 +48,7 @@ export interface AddonView {
   values?: Record<string, unknown>;
 }
 
-/** Returns what an add-on has accepted, but not applied. */
+/** Returns the settings that an add-on has accepted, but that are not in effect. */
 export type AddonCheck = (cluster: ClusterView, addon: AddonView) => Promise<Finding[]>;
 
 export function isDownstream(stack: string): boolean {

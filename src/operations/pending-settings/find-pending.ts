@@ -103,7 +103,7 @@ async function askAddons({ addons = [] }: RemainingOptions, view: ClusterView, t
     checks.map(async (check): Promise<Finding[]> => {
       try {
         const all = await check(view, addon);
-        // Only the end of an `up` has values.
+        // `values` is only set at the end of an `up`, so `status` never repairs anything.
         const left = addon.values ? await repaired(all, tools) : all;
         return left.map((each) => ({ ...each, reason: line(each.reason), addon: addon.name }));
       } catch (error) {

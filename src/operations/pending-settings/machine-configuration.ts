@@ -31,7 +31,7 @@ export async function configurationFindings(
   const finding = { node: name, kind: "machine-configuration" } as const;
   const wanted = await configurationOf(name);
   if (!wanted) {
-    // Only the format can differ, and a rotation cannot update the hash without the text.
+    // The hashes can differ although only the formatting does, and a rotation cannot update the hash without the text.
     const reason = "the machine configuration may differ from the deployed one, of which the state only has a hash";
     return [{ ...finding, reason, next: () => `run \`${orrery(`up ${stack}`)}\`, which compares them` }];
   }

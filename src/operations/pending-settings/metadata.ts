@@ -43,7 +43,10 @@ export function metadataFindings(stack: string, object: NodeObject, configuratio
   return [...ofOrrery, ...findingsByHand(stack, object, main)];
 }
 
-/** @param more that `up` does not restore, besides those of Talos */
+/**
+ * Returns the missing taints, labels and annotations that the user must restore with kubectl.
+ * @param more taints and labels that `up` does not restore, in addition to those that Talos sets
+ */
 function findingsByHand(stack: string, object: NodeObject, main: unknown, more: Metadata = none): Finding[] {
   const { name: node, annotations = {} } = object.metadata;
   const labels = entriesAt(main, "machine.nodeLabels").map((label) => label.join("="));
@@ -55,7 +58,7 @@ function findingsByHand(stack: string, object: NodeObject, main: unknown, more: 
     const next = byHand(kind.slice(0, -1), added[kind].map(shellWord));
     return text ? { node, kind, reason: `the node lacks ${text}`, next } : [];
   });
-  // A worker's change is rejected as a whole, so its taints also explain the rest.
+  // Kubernetes rejects a worker's whole update if it changes taints, which also explains the missing labels.
   if (added.taints.some((taint) => !more.taints.includes(taint)) && settingAt(main, "machine.type") === "worker")
     return found.slice(0, 1);
   if (awaitsTalos(object, labels, added)) return [];

@@ -68,7 +68,7 @@ export async function kubeProxyFindings(
 ): Promise<Finding[]> {
   const isDisabled = settingAt(mainDocumentOf(configuration), "cluster.proxy.disabled") === true;
   if (node.role !== "controlplane" || !isDisabled) return [];
-  // Talos labels its own one like this, and a chart does not.
+  // The kube-proxy that Talos deploys has the label `tier: node`, and one from a Helm chart does not.
   const isLeft = (await list<WorkloadObject>("daemonsets")).some(
     ({ metadata }) =>
       metadata.name === "kube-proxy" && metadata.namespace === "kube-system" && metadata.labels?.tier === "node",

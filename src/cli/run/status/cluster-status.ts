@@ -35,7 +35,7 @@ interface DeployedCluster {
   answers: SharedAnswers;
 }
 
-/** The steps of `status` that ask a deployed cluster, its bucket and its repository. They complete the summary. */
+/** Runs the checks of `status` that query a cluster, its bucket and its Git repository, and completes the summary. */
 export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   const { run, clusterState, summary, conditions, isBehind } = cluster;
   const [running, vms] = await Promise.all([

@@ -7,7 +7,7 @@ import { clusterDetails } from "../../summary/cluster-details.ts";
 import { readDataCenter } from "../../summary/data-center.ts";
 import type { StackRun } from "../stack-run.ts";
 
-/** Adds what only the JSON document of `status` has to the outcome of a stack. */
+/** Adds the fields that only `status --json` prints to the outcome of a stack. */
 export async function addDetails(run: StackRun, clusterState: ClusterState | undefined): Promise<void> {
   const { outcome, plan, context } = run;
   if (run.stack === sharedStack) {

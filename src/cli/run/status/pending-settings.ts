@@ -8,8 +8,9 @@ import type { StackRun } from "../stack-run.ts";
 import { readyAmong } from "./platform.ts";
 
 /**
- * Sets `summary.remaining`, and warns of its entries. They do not count for the health of the cluster.
- * @param state after an `up`, as that has left it
+ * Finds the settings that are deployed but not in effect, stores them in `summary.remaining`, and warns about them.
+ * They do not count for the health of the cluster.
+ * @param state of the stack; after an `up`, the state that this `up` has written
  * @param afterUp access to the configurations that are encrypted in that state. @default no `up` has run
  */
 export async function addRemaining(

@@ -1,4 +1,4 @@
-/** Adds to the outcome of a stack what runs in its cluster. */
+/** Checks the health of a cluster's add-ons and volumes for the summaries of `status` and `up`. */
 
 import { readFile } from "node:fs/promises";
 import type { HealthCheck } from "../../../config/health-check.ts";
@@ -55,12 +55,15 @@ export async function addPlatform(
     readVolumeCauses(cluster, withVolumes.filter(readyAmong(summary.nodes))),
     ...statusOfFeatures().map((part) => part.losses?.(run, deployed, cluster, kubectl) ?? []),
   ]);
-  // Without a plan, a silent node may have no volume at all.
+  // Without a plan, all nodes were asked, so a node that does not answer may have no user volume at all.
   const unmounted = ofVolumes.filter(({ state }) => plan || state !== "unknown");
   summary.platform = withFailed(platform, [...unmounted, ...failed], lost.flat());
 }
 
-/** Lost data comes first, because its pods fail too. A cluster that does not answer is only reported once. */
+/**
+ * Adds causes to the health of the add-ons. Lost data comes first, because it also makes pods fail. If the cluster does
+ * not answer, the failed check for lost data is not reported separately.
+ */
 export function withFailed(platform: PlatformHealth, failed: Cause[], lost: Cause[]): PlatformHealth {
   const seen = lost.filter(({ state }) => state !== "unknown" || platform.state !== "unknown");
   const causes = [...seen, ...platform.causes, ...failed];
@@ -73,7 +76,7 @@ export function readyAmong(nodes: readonly { name: string; state: string }[]): (
 
 const knownSecrets = new WeakMap<EngineStack, Promise<string[]>>();
 
-/** Returns the values that no text from the cluster of a stack may contain. */
+/** Returns the secret values of a stack, which must be redacted in any text from its cluster. */
 export function secretsOf(stack: EngineStack): Promise<string[]> {
   // Skip short values. If one were hidden inside a well-known word, readers could guess it from the gap.
   const ofEnvironment = secretsInEnvironment(process.env).filter(({ length }) => length >= 8);

@@ -23,7 +23,7 @@ import type { StackRun } from "../stack-run.ts";
 import { examineCluster } from "./cluster-status.ts";
 import { undeployedWarnings } from "./undeployed.ts";
 
-/** The steps of `status` for one stack. They compare it with its stack file, without running the program. */
+/** Runs `status` for one stack: compares it with its stack file, without running the Pulumi program. */
 export async function status(run: StackRun): Promise<void> {
   const { outcome } = run;
   const answers = new SharedAnswers(quickRequests(clusterFiles(run.context.engine.folders, run.stack).kubeconfig));
@@ -32,8 +32,8 @@ export async function status(run: StackRun): Promise<void> {
   if (clusterState && summary) reportUpgrade(run, summary, clusterState.stack.deployed);
   const conditions = await reportConditions(run, clusterState?.stack, summary);
   const isBehind = await reportCheckout(run, clusterState?.stack);
-  // A condition names its own way out, and can forbid an `up`. From an older checkout, `up` would undo the changes of
-  // colleagues.
+  // These warnings recommend `up`. A condition, such as a shutdown, has its own hint and can forbid an `up`, and from
+  // an older checkout, `up` would undo the changes of colleagues.
   if (clusterState && conditions.length === 0 && !isBehind)
     outcome.warnings.push(...(await undeployedWarnings(run, clusterState)));
 
@@ -81,7 +81,7 @@ async function reportConditions(run: StackRun, stack?: EngineStack, summary?: Cl
   return conditions;
 }
 
-/** Reports the version and the commit that have deployed the stack. Returns whether this checkout is older. */
+/** Reports the Orrery version and the commit that deployed the stack. Returns whether this checkout is older. */
 async function reportCheckout({ outcome }: StackRun, stack?: EngineStack): Promise<boolean> {
   const stored = stack && storedCheckout(resourcesOf(stack.opened));
   // The hashes of the files stay in the state.

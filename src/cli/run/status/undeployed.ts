@@ -1,4 +1,4 @@
-/** Reports what a stack still needs an `up` for. */
+/** Warns about changes that are not deployed yet, and about an `up` that has not finished. */
 
 import { orrery, settingsPlace } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";

@@ -14,12 +14,15 @@ import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import { runRequest } from "../run.ts";
 
 /**
- * Each scope includes the one before it. `add-ons` also has the conditions of nodes, and the health checks. It is the scope
- * of deployments in CI, which continue during a host's maintenance.
+ * What must be healthy. Each scope includes the one before it. `add-ons` also covers node conditions and the user's
+ * health checks. Deployments in CI use `add-ons`, which ignores the maintenance of a host.
  */
 type HealthScope = "nodes" | "add-ons" | "backups";
 
-/** Reads the status until all clusters are healthy in the same reading. Returns the last one, which is only `ok` then. */
+/**
+ * Polls the status until all clusters are healthy in the same reading, or until the timeout. Returns the last reading,
+ * which is only `ok` if they were.
+ */
 export async function waitForHealth(
   request: RunRequest,
   timeoutSeconds: number,
@@ -41,14 +44,17 @@ export async function waitForHealth(
   return outcome && { ...outcome, ok, seconds: (performance.now() - startedMs) / 1000 };
 }
 
-/** Reads the status once. It is only `ok` if the add-ons are healthy too, and the data is covered. */
+/** Reads the status once. The result is only `ok` if the add-ons are healthy too, and the data has backups. */
 export async function strictStatus(request: RunRequest, { options }: Terminal): Promise<RunOutcome | undefined> {
   const outcome = await runRequest(request, options);
   const isHealthy = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, "backups").length === 0;
   return outcome && { ...outcome, ok: isHealthy && !lacksBackups(outcome) };
 }
 
-/** Returns whether a site with a bucket could not be recovered. Waiting cannot change that, and a warning says what does. */
+/**
+ * Returns whether a site with a backup bucket lacks something that a recovery needs. Waiting cannot fix that, and a
+ * warning has the next step.
+ */
 export function lacksBackups({ stacks = [], recoveryFile }: Partial<RunOutcome> = {}): boolean {
   const gaps = stacks.flatMap(gapsOf);
   const lacksKeys = gaps.length > 0 && ["missing", "unrelated"].includes(recoveryFile?.state ?? "");

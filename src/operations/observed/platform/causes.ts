@@ -67,7 +67,7 @@ export function judgePlatform(
   const addons = expected.addons.map((addon): AddonState => {
     const [found] = [...first.filter(counts), ...own]
       .filter((finding) => finding.addon === addon)
-      // The engine has not failed if it only waits for the same push as its add-ons.
+      // Argo CD or Flux has not failed if it only waits for the same push as its add-ons.
       .map((each): PlatformFault => (isUnpushed(each) && !first.includes(each) ? { ...each, state: "pending" } : each))
       .map(withTimeLimit);
     const version = versionOf(addon, objectsOf(addon));
@@ -129,7 +129,10 @@ function waitsForOther({ reason }: PlatformFault): boolean {
   return /^DependencyNotReady|Source artifact not found/.test(reason);
 }
 
-/** Turns a long wait into a failure. That comes last, because a wait can follow from a fault that a failure cannot. */
+/**
+ * Turns a wait that has lasted too long into a failure. This comes last, because more faults count as the cause
+ * of a pending object than of a failed one.
+ */
 function withTimeLimit(finding: PlatformFault): PlatformFault {
   const { stuckSince, reason } = finding;
   if (!stuckSince) return finding;

@@ -29,7 +29,7 @@ export function deliveryStatuses(): DeliveryStatus[] {
   return [direct, ...parts.flatMap(({ deliveries = [] }) => deliveries)];
 }
 
-/** Returns a delivery without any ability if none has the name. */
+/** Returns the delivery with this name; for an unknown name, one without any of the optional members. */
 export function deliveryStatus(name = ""): DeliveryStatus {
   // Asking for `direct` loads no feature.
   return name === direct.name ? direct : (deliveryStatuses().find((each) => each.name === name) ?? { name });

@@ -17,7 +17,7 @@ import type { SeenPod } from "./types.ts";
 /** A single failure is usually a rate limit or a restart of the server. */
 const fewestFailures = 2;
 
-/** Three of the usual intervals. The limit also ends a report if the log level hides the message of a recovery. */
+/** Covers three of the usual sync intervals. The limit also ends the report if the log level hides the recovery. */
 const recent = "--since=15m";
 
 const logsAtOnce = 4;

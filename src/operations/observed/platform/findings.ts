@@ -1,4 +1,6 @@
-/** Lists all that is wrong in a cluster, including consequences. Pure functions. */
+/**
+ * Lists all faults of a cluster's add-ons and nodes, including those that follow from another fault. Pure functions.
+ */
 
 import { valueAt } from "../../../config/schema-tree.ts";
 import { appsApplication, appsKustomization, platformApplication } from "../../../model/git-objects.ts";
@@ -48,7 +50,7 @@ export interface PlatformFault extends Omit<Cause, "addons"> {
   stuckSince?: string;
 }
 
-/** The words of Argo CD and Flux for a repository that lacks the branch or the folder of the cluster. */
+/** Matches the errors of Argo CD and Flux for a repository that lacks the cluster's branch or folder. */
 export const unpushed =
   /repository is empty|unable to resolve '|couldn't find remote ref|path (does not exist|not found)/;
 

@@ -47,7 +47,10 @@ const statusTypes: ReadonlyMap<string, string[]> = new Map([
   ["longhorn", ["backuptarget.longhorn.io"]],
 ]);
 
-/** Returns whether renewals and syncs count. They say nothing about an installation or a delivery. */
+/**
+ * Returns whether the health includes what controllers keep renewing or syncing, such as Certificates and
+ * ExternalSecrets. Their state says nothing about an installation or a delivery.
+ */
 export function checksSyncs({ withCharts = false, isInstalling }: ExpectedPlatform): boolean {
   return withCharts && !isInstalling;
 }

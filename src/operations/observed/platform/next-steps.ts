@@ -1,4 +1,7 @@
-/** The next step for a reason. The patterns match the words of Kubernetes, registries, Git and ACME. */
+/**
+ * Maps the reason of a fault to the user's next step. The patterns match errors of Kubernetes, registries, Git and
+ * ACME.
+ */
 import { cli, needsRealCluster, orrery, stackFileCommand, upWithRefresh } from "../../../config/command-name.ts";
 import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
 import { deliveryStatus } from "./delivery-status.ts";

@@ -29,7 +29,9 @@ import { containerReason } from "./pod-reasons.ts";
 import { downNodes, labelOf, unreadyOf } from "./readiness.ts";
 import type { ExpectedPlatform, PlatformHealth, SeenObject, SeenPlatform } from "./types.ts";
 
-/** Numbers of objects that are examined. The others are reported with their own status. */
+/**
+ * Limits for the unready objects whose pods, events and logs are read. The rest are only reported with their status.
+ */
 const examined = { platform: 16, applications: 3, atOnce: 4 };
 
 /**

@@ -3,7 +3,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { isCertificate } from "./certificates.ts";
 import type { ObjectName, SeenObject } from "./types.ts";
 
-/** The words of Envoy Gateway, and those of Kubernetes. */
+/** Matches the messages of Envoy Gateway and Kubernetes about a missing Secret. */
 const missing =
   /\bSecret (?<namespace>[\w-]+)\/(?<name>[\w.-]+) does not exist|\b[Ss]ecrets? "(?<name>[\w.-]+)" not found/;
 

@@ -8,7 +8,10 @@ import type { Cause, PlatformHealth } from "./types.ts";
 
 const answerMs = 30_000;
 
-/** Asks a few of the nodes that are not ready, and one that is. Another step of `status` reports nodes that do not answer. */
+/**
+ * Diagnoses a few nodes that are not ready, and checks DNS and NTP on one ready node. Another step of `status` reports
+ * nodes that do not answer.
+ */
 export async function readTalosCauses(cluster: RunningCluster, isReady: (node: string) => boolean): Promise<Cause[]> {
   const unready = cluster.nodes.filter(({ name }) => !isReady(name));
   const ready = cluster.nodes.findLast(({ name }) => isReady(name));
