@@ -1,11 +1,11 @@
 /** Builds the summary that commands print for a stack, from its outputs and the live state of its nodes. */
+
 import { existsSync } from "node:fs";
 import { z } from "zod";
 import type { Versions } from "../../model/facts.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import type { BackupStatus, DataStatus, PauseCause } from "../../model/reported-status.ts";
-import type { Kubectl } from "../../operations/clients/kubectl.ts";
-import { quickKubectl } from "../../operations/clients/query-cluster.ts";
+import type { SharedAnswers } from "../../operations/clients/shared-answers.ts";
 import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import { readDownstreamMachines, stateOf } from "../../operations/managed/machine-states.ts";
@@ -133,20 +133,20 @@ export function sharedSummary(outputs: Record<string, unknown>): SharedSummary |
 
 /**
  * Returns the summary of a stack; undefined if it was never deployed.
- * @param kubectl lists the nodes. @default a new request
+ * @param answers keeps the list of nodes for later checks. @default it is not kept
  */
 export async function summaryOf(
   folders: Folders,
   stack: string,
   outputs: StackOutputs,
-  kubectl?: Kubectl,
+  answers?: SharedAnswers,
 ): Promise<ClusterSummary | SharedSummary | undefined> {
   if (stack === sharedStack) return sharedSummary(outputs);
   const files = clusterFiles(folders, stack);
   if (!existsSync(files.kubeconfig)) return clusterSummary(outputs, undefined, files);
   const { clusters: downstream = [] } = (outputs.downstream ?? {}) as { clusters?: string[] };
   const [states, downstreamMachines] = await Promise.all([
-    readNodeStates(kubectl ?? quickKubectl(files.kubeconfig)),
+    readNodeStates(files.kubeconfig, answers),
     downstream.length > 0 ? readDownstreamMachines(files.kubeconfig, downstream) : undefined,
   ]);
   return clusterSummary(outputs, states, files, downstreamMachines);

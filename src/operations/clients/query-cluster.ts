@@ -1,5 +1,5 @@
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
-import { observe } from "../../model/observation.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { type Kubectl, kubectlFor, withKubectl } from "./kubectl.ts";
 import { KubernetesNodes } from "./kubernetes-nodes.ts";
 
@@ -11,6 +11,11 @@ export function quickKubectl(kubeconfig: KubeconfigPath): Kubectl {
 /** Like {@link quickKubectl}, but the timeout starts again for each request. */
 export function quickRequests(kubeconfig: KubeconfigPath): Kubectl {
   return (...args) => quickKubectl(kubeconfig)(...args);
+}
+
+/** Returns the JSON of `kubectl get`, or why the request has failed. */
+export function observeList(kubeconfig: KubeconfigPath, ...args: string[]): Promise<Observation<string>> {
+  return observe(() => quickKubectl(kubeconfig)("get", ...args, "--output", "json"));
 }
 
 export async function isKubernetesReady(kubeconfig: KubeconfigText): Promise<boolean> {

@@ -38,10 +38,7 @@ export class SharedAnswers {
   /** Lists the nodes once, and all common types with one other request. Any other command goes to the cluster. */
   readonly kubectl: Kubectl = async (...args) => {
     const [, type = ""] = wholeList.exec(args.join(" ")) ?? [];
-    if (type === "nodes") {
-      this.nodes ??= this.direct(...args);
-      return this.nodes;
-    }
+    if (type === "nodes") return this.nodeList();
     const wanted = commonTypes.get(type);
     if (!wanted) return this.direct(...args);
     this.common ??= this.listTogether([...commonTypes.keys()]);
@@ -51,6 +48,12 @@ export class SharedAnswers {
     // If the common request has failed, each check asks for its own type, so that one broken type hides no other.
     return all ? JSON.stringify({ items: all.filter(({ kind }) => kind === wanted) }) : this.direct(...args);
   };
+
+  /** Returns the list of nodes as JSON. */
+  nodeList(): Promise<string> {
+    this.nodes ??= this.direct("get", "nodes", "-o", "json");
+    return this.nodes;
+  }
 
   /** Returns the machine configuration that the node at an address has already sent, or else reads it. */
   async machineConfiguration(address: string, read: () => Promise<string>): Promise<string> {

@@ -1,12 +1,13 @@
 /** Reads from Kubernetes whether nodes are ready or cordoned, and waits until they are ready. */
+
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
 import { type Unmet, waitUntil } from "../../util/wait.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import type { Kubectl } from "../clients/kubectl.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import { quickKubectl } from "../clients/query-cluster.ts";
+import type { SharedAnswers } from "../clients/shared-answers.ts";
 import { ofNodes, withCauses } from "./wait-causes.ts";
 
 /** The states of a node. Their names are values in the JSON output. */
@@ -28,8 +29,11 @@ export function factsOfState(state: string): { isReady?: boolean; isDown?: boole
 }
 
 /** Reads the state of a cluster's nodes, by name; undefined if it does not answer. */
-export async function readNodeStates(kubectl: Kubectl): Promise<Map<string, NodeState> | undefined> {
-  const nodes = await observe(() => new KubernetesNodes(kubectl).nodes());
+export async function readNodeStates(
+  kubeconfig: KubeconfigPath,
+  answers?: SharedAnswers,
+): Promise<Map<string, NodeState> | undefined> {
+  const nodes = await observe(() => new KubernetesNodes(answers?.kubectl ?? quickKubectl(kubeconfig)).nodes());
   return nodes.isKnown ? new Map(nodes.value.map((node) => [node.name, stateOf(node)])) : undefined;
 }
 
@@ -53,7 +57,7 @@ export function waitForNodes(
   cluster?: RunningCluster,
 ): Promise<string[]> {
   const unready = async (): Promise<Unmet[]> => {
-    const states = await readNodeStates(quickKubectl(kubeconfig));
+    const states = await readNodeStates(kubeconfig);
     if (!states) return ["the cluster is not available"];
     return nodes.flatMap((node) => {
       const state = states.get(node) ?? "not joined";

@@ -1,7 +1,6 @@
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
-import { observe } from "../../model/observation.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { quickKubectl } from "../clients/query-cluster.ts";
+import { observeList } from "../clients/query-cluster.ts";
 import { describeMachines, type Machine, parseMachines } from "./machines.ts";
 
 /** Reads the machines of downstream clusters from a management cluster, by cluster; undefined if that fails. */
@@ -9,8 +8,7 @@ export async function readDownstreamMachines(
   kubeconfig: KubeconfigPath,
   clusters: readonly string[],
 ): Promise<Map<string, Machine[]> | undefined> {
-  const kubectl = quickKubectl(kubeconfig);
-  const text = await observe(() => kubectl("get", resourceTypes.machine, "--all-namespaces", "--output", "json"));
+  const text = await observeList(kubeconfig, resourceTypes.machine, "--all-namespaces");
   if (!text.isKnown) return undefined;
   const machines = parseMachines(text.value);
   return new Map(clusters.map((name) => [name, machines.filter(({ cluster }) => cluster === name)]));

@@ -1,6 +1,5 @@
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
-import type { RunningCluster } from "../../../operations/clients/cluster-tools.ts";
 import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
@@ -64,7 +63,7 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
  */
 async function readHealth(
   { run, clusterState, summary, conditions, answers }: DeployedCluster,
-  cluster: RunningCluster,
+  cluster: LocatedCluster,
   vms: StackVms,
 ): Promise<string[]> {
   const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
@@ -80,7 +79,7 @@ async function readHealth(
       clusterState.stack,
       clusterState.deployed,
       (run.plan?.config ?? clusterState.settings)?.rollout.healthChecks,
-      answers.kubectl,
+      answers,
     ),
     // The checks of downstream clusters get a kubeconfig from a control plane node.
     controlPlanesOf(answering.nodes).length > 0 && addRemaining(run, answering, clusterState.deployed),
@@ -107,7 +106,7 @@ async function reportCertificates({ run, summary }: DeployedCluster): Promise<vo
 
 async function reportStrandedObjects({ run, summary, answers }: DeployedCluster): Promise<void> {
   if (!isAvailable(summary)) return;
-  run.outcome.warnings.push(...(await strandedObjects(answers.kubectl, run.plan?.addons ?? [])));
+  run.outcome.warnings.push(...(await strandedObjects(answers, run.plan?.addons ?? [])));
 }
 
 /** Compares the nodes with the stack file, except those whose VM has settings that are not in effect yet. */
@@ -122,8 +121,7 @@ async function reportDifferences(
     const config = ownership?.kind === "own" ? ownership.guest.config : undefined;
     return pending.includes(node.name) ? [] : { ...node, config };
   });
-  const json = await answers.kubectl("get", "nodes", "--output", "json");
-  run.outcome.warnings.push(...differences(run.stack, json, run.plan.facts, nodes));
+  run.outcome.warnings.push(...differences(run.stack, await answers.nodeList(), run.plan.facts, nodes));
 }
 
 async function reportOtherImages(

@@ -2,7 +2,7 @@ import { featureParts } from "../../../features.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import type { Authority } from "../../../operations/certificates/rotation-record.ts";
-import type { Kubectl } from "../../../operations/clients/kubectl.ts";
+import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import type { Management } from "../../../operations/managed/running-cluster.ts";
 import type { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import type { Cause } from "../../../operations/observed/platform/types.ts";
@@ -22,7 +22,7 @@ import type { ChartCheck } from "./chart-check.ts";
  */
 export interface Status extends StatusText, Doctor {
   /** Finds lost data while `status` and `up` check the add-ons' health. It never throws. */
-  losses?(run: StackRun, deployed: Deployed, cluster: Nodes, kubectl: Kubectl): Promise<Cause[]>;
+  losses?(run: StackRun, deployed: Deployed, cluster: Nodes, api: Pick<SharedAnswers, "kubectl">): Promise<Cause[]>;
   /** `status` calls it after it has read etcd and the add-ons. */
   afterHealth?(cluster: ExaminedCluster): Promise<void>;
   /** `status` calls it after it has checked the VMs. */

@@ -1,6 +1,5 @@
-import { observe } from "../../../model/observation.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
-import { quickKubectl } from "../../../operations/clients/query-cluster.ts";
+import { observeList } from "../../../operations/clients/query-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { StackOutcome } from "../../summary/outcome.ts";
 import { isAvailable } from "../../summary/stack-summary.ts";
@@ -16,7 +15,7 @@ export async function listForCheck(
   ...args: string[]
 ): Promise<string | undefined> {
   if (summary?.kind !== "cluster") return undefined;
-  const list = await observe(() => quickKubectl(summary.kubeconfig)("get", ...args, "--output", "json"));
+  const list = await observeList(summary.kubeconfig, ...args);
   if (list.isKnown) return list.value;
   if (isAvailable(summary) && !failedWith(list.reason, "missing-type"))
     warnings.push(`cannot check ${subject}: ${foreignText().line(list.reason)}`);

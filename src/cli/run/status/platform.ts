@@ -3,8 +3,8 @@
 import { readFile } from "node:fs/promises";
 import type { HealthCheck } from "../../../config/health-check.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { checkCauses } from "../../../operations/health/check-causes.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
@@ -25,14 +25,14 @@ export const silent = "the Kubernetes API does not answer";
 /**
  * Sets `summary.platform`.
  * @param checks the user's health checks, which then count too
- * @param shared has the answers of other checks. @default every request goes to the cluster
+ * @param answers shared with other checks. @default every request goes to the cluster
  */
 export async function addPlatform(
   run: StackRun,
   stack: EngineStack,
   deployed: Deployed,
   checks: readonly HealthCheck[] = [],
-  shared?: Kubectl,
+  answers?: SharedAnswers,
 ): Promise<void> {
   const { plan } = run;
   const { summary, conditions = [] } = run.outcome;
@@ -48,12 +48,12 @@ export async function addPlatform(
   const withVolumes = plan ? nodesWithVolumes(plan) : [...deployed.nodes.keys()];
   // `up` reads the state without its secrets.
   const cluster = { ...clusterInState(deployed), talosconfig: () => readFile(summary.talosconfig, "utf8") };
-  const kubectl = shared ?? quickRequests(summary.kubeconfig);
+  const kubectl = answers?.kubectl ?? quickRequests(summary.kubeconfig);
   const [platform, failed, ofVolumes, ...lost] = await Promise.all([
-    observePlatform(kubectl, { ...expected, hasSharedLists: shared !== undefined }, () => secretsOf(stack)),
+    observePlatform(kubectl, { ...expected, hasSharedLists: answers !== undefined }, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),
     readVolumeCauses(cluster, withVolumes.filter(readyAmong(summary.nodes))),
-    ...statusOfFeatures().map((part) => part.losses?.(run, deployed, cluster, kubectl) ?? []),
+    ...statusOfFeatures().map((part) => part.losses?.(run, deployed, cluster, { kubectl }) ?? []),
   ]);
   // Without a plan, all nodes were asked, so a node that does not answer may have no user volume at all.
   const unmounted = ofVolumes.filter(({ state }) => plan || state !== "unknown");

@@ -1,8 +1,7 @@
 /** Reports the nodes on which Talos does not answer, with what Proxmox VE knows about them. */
 
 import { observe } from "../../../model/observation.ts";
-import { mapConcurrently } from "../../../model/worker-pool.ts";
-import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import { findAnsweringNodes } from "../../../operations/health/answering-nodes.ts";
 import { findSilentNodes, type SilentNode } from "../../../operations/observed/liveness/silent-nodes.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import { withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
@@ -12,14 +11,13 @@ import { explainSilence } from "../../summary/silence.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
 import type { StackVms } from "./copied-vms.ts";
+import type { LocatedCluster } from "./displaced-nodes.ts";
 import { readyAmong } from "./platform.ts";
-
-const nodesAtOnce = 32;
 
 /** Warns and returns no node if talosctl cannot run at all. */
 export async function readSilentNodes(
   { plan, outcome }: StackRun,
-  cluster: RunningCluster,
+  cluster: LocatedCluster,
   isReady: (node: string) => boolean,
 ): Promise<SilentNode[]> {
   // Imported on demand, because it loads the Pulumi SDK.
@@ -31,27 +29,12 @@ export async function readSilentNodes(
     return { ...node, maintenanceAddress, macAddresses };
   });
   const silent = await observe(async () => {
-    const answering = await readConfigurations({ ...cluster, nodes: nodes.filter(({ name }) => isReady(name)) });
+    const answering = await findAnsweringNodes({ ...cluster, nodes: nodes.filter(({ name }) => isReady(name)) });
     return findSilentNodes({ ...cluster, nodes: nodes.filter(({ name }) => !answering.includes(name)) });
   });
   if (silent.isKnown) return silent.value;
   outcome.warnings.push(`cannot check whether Talos answers on the nodes: ${foreignText().line(silent.reason)}`);
   return [];
-}
-
-/**
- * Returns the names of the nodes that send their machine configuration, which later checks reuse. The answer proves
- * that Talos runs with this cluster's credentials, so these nodes need no probe. The timeout is short, because a node
- * that fails is probed afterwards.
- */
-function readConfigurations(cluster: RunningCluster): Promise<string[]> {
-  return new ClusterTools(cluster).use(async ({ talosctl }) => {
-    const names = await mapConcurrently(cluster.nodes, nodesAtOnce, async (node) => {
-      const configuration = await observe(() => talosctl.machineConfiguration(node, { timeoutSeconds: 5 }));
-      return configuration.isKnown ? [node.name] : [];
-    });
-    return names.flat();
-  });
 }
 
 /** Must follow the steps that read etcd and the add-ons. @param probed names of the nodes that must answer */

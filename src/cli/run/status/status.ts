@@ -58,7 +58,7 @@ async function readDeployment(run: StackRun, answers: SharedAnswers): Promise<Cl
   const outputs = clusterState?.outputs ?? {};
   run.outcome.warnings.push(...expiryNotices(run.stack, outputs));
   await clusterState?.saveCredentials();
-  run.outcome.summary = await summaryOf(engine.folders, run.stack, outputs, answers.kubectl);
+  run.outcome.summary = await summaryOf(engine.folders, run.stack, outputs, answers);
   return clusterState;
 }
 

@@ -2,11 +2,11 @@
 
 import type { AddonPlan, KubernetesObject } from "../../../addons/addon.ts";
 import { observe } from "../../../model/observation.ts";
-import type { Kubectl } from "../../../operations/clients/kubectl.ts";
+import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import { readStranded } from "../../../operations/references/stranded.ts";
 
-export async function strandedObjects(kubectl: Kubectl, addons: readonly AddonPlan[]): Promise<string[]> {
+export async function strandedObjects({ kubectl }: SharedAnswers, addons: readonly AddonPlan[]): Promise<string[]> {
   const own = addons.flatMap(({ objectsBefore, objects }): KubernetesObject[] => [...objectsBefore, ...objects]);
   const found = await observe(() => readStranded(kubectl, own));
   return found.isKnown ? found.value : [`cannot check Services and routes: ${foreignText().line(found.reason)}`];

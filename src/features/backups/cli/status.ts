@@ -10,7 +10,7 @@ import { keepGoodBackupsOf } from "./up/good-backups.ts";
 import { markLostVolumes, reportAbandonedRestore } from "./up/records.ts";
 
 export default {
-  losses({ stack, plan }, deployed, cluster, kubectl) {
+  losses({ stack, plan }, deployed, cluster, { kubectl }) {
     const items = plan?.backups?.items ?? backupsIn(deployed.outputs?.())?.items;
     return readLostCauses(cluster, kubectl, { cluster: stack, items });
   },

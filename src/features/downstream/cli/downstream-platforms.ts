@@ -54,20 +54,20 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", requireCredential(await cluster.storedKubeconfig?.(), "kubeconfig"));
-      const { kubectl } = new SharedAnswers(quickRequests(file));
+      const answers = new SharedAnswers(quickRequests(file));
       const backups = {
         cluster: fullName({ stack: run.stack, cluster: name }),
         items: downstream?.clusters.find((each) => each.name === name)?.backups?.items,
       };
       const warn = (text: string): void => void run.outcome.warnings.push(`downstream cluster ${name}: ${text}`);
       const [platform, ofTalos, ofVolumes, failed, expiring, lost, stranded] = await Promise.all([
-        observePlatform(kubectl, { ...expected, hasSharedLists: true }, () => secretsOf(stack)),
+        observePlatform(answers.kubectl, { ...expected, hasSharedLists: true }, () => secretsOf(stack)),
         readTalosCauses(cluster, readyAmong(nodes)),
         readVolumeCauses(cluster, hasVolumes ? nodes.map((node) => node.name).filter(readyAmong(nodes)) : []),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
         expiringCertificates(file, downstream?.addons[name] ?? [], Date.now(), warn),
-        readLostCauses(cluster, kubectl, backups),
-        strandedObjects(kubectl, downstream?.addons[name] ?? []),
+        readLostCauses(cluster, answers.kubectl, backups),
+        strandedObjects(answers, downstream?.addons[name] ?? []),
       ]);
       for (const text of [...expiring, ...stranded]) warn(text);
       return withTalosCauses(withFailed(platform, [...ofVolumes, ...failed], lost), ofTalos);

@@ -7,10 +7,9 @@
 import type { ClusterSummary } from "../../../cli/summary/stack-summary.ts";
 import { cli, stackFileCommand } from "../../../config/command-name.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
-import { observe } from "../../../model/observation.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
-import { quickKubectl } from "../../../operations/clients/query-cluster.ts";
+import { observeList } from "../../../operations/clients/query-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 
 /** Reports clusters without machines. @param delivery tool that applies their objects */
@@ -59,8 +58,7 @@ export async function readFolderWarnings(
   paths: readonly string[],
 ): Promise<string[]> {
   if (paths.length === 0) return [];
-  const args = ["get", "applications.argoproj.io", "--namespace", "argocd", "--output", "json"];
-  const list = await observe(() => quickKubectl(kubeconfig)(...args));
+  const list = await observeList(kubeconfig, "applications.argoproj.io", "--namespace", "argocd");
   if (list.isKnown) return folderWarnings(management, list.value, paths);
   if (failedWith(list.reason, "missing-type")) return [];
   return [`cannot check whether Argo CD finds the files in the repository: ${foreignText().line(list.reason)}`];
