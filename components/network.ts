@@ -31,7 +31,7 @@ export class Network extends pulumi.ComponentResource {
   readonly securityGroup?: string;
   /** Configuration for the routers that you manage yourself. */
   readonly routerConfiguration: RouterConfiguration;
-  /** Each waits until a security group has its rules, and returns false if it has others. */
+  /** Each function waits until a security group has its rules, and returns false if the group has different rules. */
   private readonly ruleChecks: (() => Promise<boolean>)[] = [];
 
   /**
@@ -76,7 +76,7 @@ export class Network extends pulumi.ComponentResource {
   private createVnet(name: string, { addresses, shared, proxmox }: NetworkArgs): pulumi.Resource[] {
     const zone = shared.sdn?.zone;
     const plan = zone ? planSdn(addresses, zone) : undefined;
-    // Also without a VNet, because the deletion of one in the state needs its hooks.
+    // Create this even if no VNet is planned, because deleting a VNet that is still in the state needs its hooks.
     const resources = new SdnResources(proxmox, [zone ?? [], proxmox.controller ?? []].flat());
     if (!plan) return [];
     const finalizer = resources.finalizer(`${name}-sdn-finalizer`, {}, { parent: this });

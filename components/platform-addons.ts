@@ -39,7 +39,8 @@ export class PlatformAddons extends pulumi.ComponentResource {
   readonly kubernetes: pulumi.ProviderResource;
   /** The add-ons, in installation order. */
   readonly addons: AddonSummary[];
-  // It refers to the decrypted state. Pulumi prints all properties of a component that a program returns as an output.
+  // Private, because it refers to the decrypted state, and Pulumi prints all properties of a component that a program
+  // returns as an output.
   readonly #resources: AddonResources;
   private readonly ciliumVersion: string;
 

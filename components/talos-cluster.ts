@@ -44,7 +44,8 @@ export class TalosCluster extends pulumi.ComponentResource {
   readonly versions: ClusterVersions;
   /** Use it in `dependsOn` to wait for etcd and the Kubernetes API, but not for the add-ons. */
   readonly ready: pulumi.Resource;
-  // It refers to the decrypted state. Pulumi prints all properties of a component that a program returns as an output.
+  // Private, because it refers to the decrypted state, and Pulumi prints all properties of a component that a program
+  // returns as an output.
   readonly #lifecycle: NodeLifecycle;
 
   /**
@@ -78,7 +79,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     const { configurations, forms } = renderConfigurations(cluster, { ...cluster, secrets });
     const snapshotPassword = snapshotPasswordOf(secrets);
 
-    // The resources below get its hooks, which decide when a running node can change.
+    // The resources below get the lifecycle's hooks, which decide when a running node can change.
     const lifecycle = new NodeLifecycle(cluster, { secrets, talosconfig, snapshotPassword, configurations });
     const { hooks } = lifecycle;
 

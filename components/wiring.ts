@@ -37,7 +37,8 @@ export interface Wiring {
 
 /** The `plan` of the function `compose`: a summary for the program, and the wiring for the components. */
 export class WiredPlan {
-  // It refers to the secrets and the decrypted state. A program can print the plan, or return it as an output.
+  // Private, because it refers to the secrets and the decrypted state, and a program can print the plan or return it as
+  // an output.
   readonly #wiring: Wiring;
 
   private constructor(wiring: Wiring) {

@@ -1,6 +1,6 @@
 /**
- * Resources for objects of Proxmox VE that the program manages through the REST API. Each is a command without scripts,
- * which stores the settings. Its hooks compare them with Proxmox VE, and make the changes.
+ * Resources for the Proxmox VE objects that the program manages through the REST API. Each is a `Command` without
+ * scripts that only stores the settings. Its hooks compare those settings with Proxmox VE, and make the changes.
  */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
@@ -77,7 +77,9 @@ export class ApiResources<T> {
     this.hooks = { beforeCreate: [keep, change], beforeUpdate: [change], beforeDelete: [remove] };
   }
 
-  /** Creates a hook that makes the changes of a deletion. With `retainOnDelete`, it can take a provider's place. */
+  /**
+   * Creates a hook that deletes an object through the API. With `retainOnDelete`, it replaces the provider's deletion.
+   */
   deletionHook(name: string, plan: (args: pulumi.ResourceHookArgs) => Promise<ChangePlan>): pulumi.ResourceHook {
     return resourceHook(name, (args) => this.run(args, () => plan(args)), { onDryRun: true });
   }
@@ -105,7 +107,10 @@ export class ApiResources<T> {
     return outputsOf(this.context, types.localCommand, name);
   }
 
-  /** Returns a number that grows if Proxmox VE differs from unchanged settings, so that the engine runs the hook. */
+  /**
+   * Returns a counter that increases if Proxmox VE has drifted from unchanged settings. The new value changes the
+   * resource's inputs, so the engine runs the hook that repairs the drift.
+   */
   private async countRepairs(name: string, settings: T): Promise<string> {
     const { environment } = this.outputs(name) ?? {};
     const count = Number(isObject(environment) ? environment.ORRERY_REPAIRS : 0);

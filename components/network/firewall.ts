@@ -96,15 +96,18 @@ export async function foreignGroup(
   return foreignGroupText(name, comment, false);
 }
 
-/** @param isStored whether the state has Orrery's own group, whose name the other one has taken */
+/**
+ * Returns the error for a security group that has the name of Orrery's, but belongs to an administrator.
+ * @param isStored whether the state has Orrery's own group, whose name the other one has taken
+ */
 export function foreignGroupText(name: string, comment: string, isStored: boolean): string {
   const hint = isStored ? `, then run ${upWithRefresh()}` : ", or use another cluster ID";
   return `the security group ${name} already exists, and does not have the comment "${comment}"; rename it in Proxmox VE${hint}`;
 }
 
 /**
- * Returns whether a stored rule of a list without a record is one of ours, for other addresses. A refresh can
- * have stored an administrator's copy of a rule too, but then the planned original is next to it.
+ * Returns whether Orrery wrote a stored rule for earlier addresses, in a list that has no record of Orrery's rules. A
+ * refresh can also have stored an administrator's copy of a rule, but then the list has the planned original too.
  */
 export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: readonly Rule[]): boolean {
   const isIpv6 = ({ source = "", dest = "" }: Rule) => `${source}${dest}`.includes(":");
@@ -141,7 +144,7 @@ function deviceRules(nodes: readonly NodePlan[]): FirewallRule[] {
   return [...new Set(subnets)].sort().map((cidr) => accept({ ...kinds.device, source: cidr, dest: cidr }));
 }
 
-/** Sessions run between link-local addresses. */
+/** Allows BGP and BFD sessions, which run between link-local addresses. */
 function bgpRules({ bgp }: AddressPlan): FirewallRule[] {
   if (!bgp) return [];
   const rules = [accept({ ...kinds.bgp, source: "fe80::/10" })];
@@ -149,7 +152,9 @@ function bgpRules({ bgp }: AddressPlan): FirewallRule[] {
   return rules;
 }
 
-/** Pod addresses are routed. Kubernetes network policies control this traffic and that of load balancers. */
+/**
+ * Allows traffic to pods, whose addresses are routed, and to load balancers. Kubernetes network policies filter both.
+ */
 function trafficRules(plan: AddressPlan): FirewallRule[] {
   const own = [...nodeRanges(plan), ...plan.loopbackRanges, ...plan.podSubnets];
   const pods = plan.podSubnets.flatMap((dest) => {

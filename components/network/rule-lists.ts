@@ -1,7 +1,7 @@
 /**
- * Keeps the rules that administrators add to a cluster's security group and to its VMs. The provider treats a whole list
- * as its own: an update deletes all other rules, and a deletion whatever is at the positions in the state. So it only
- * updates lists without other rules, and never deletes one.
+ * Keeps the firewall rules that administrators add to a cluster's security group and to its VMs. The provider treats a
+ * whole rule list as its own: an update deletes all other rules, and a deletion removes whichever rules are at the
+ * positions in the state. So the provider may only update lists without other rules, and may never delete a list.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go.
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -110,7 +110,7 @@ export class RuleLists implements RuleKeeper {
     const after = { parent: opts.parent, dependsOn: resource ?? opts.dependsOn };
     const changes = this.resources.add(settingsResourceName(name), settings, after);
     this.writers.set(name, [changes]);
-    // A destroy or an `up --target` skips a new resource, and would skip the deployed ones that depend on it.
+    // A destroy or an `up --target` skips a new resource, and would then skip the deployed resources that depend on it.
     const isAdded = !list.handedOver && !(kind === "vm" ? isEnabling : !this.context.deployed.has("deletion-guard"));
     return isAdded ? registered : [...registered, changes];
   }
@@ -163,7 +163,10 @@ export class RuleLists implements RuleKeeper {
     return planRemoval({ ...list, owner }, this.isOwnReference);
   }
 
-  /** The engine deletes the lists of VMs that stay at the same time as the security group. */
+  /**
+   * Ignores the references in VM rule lists that the engine deletes at the same time as the security group, although
+   * their VMs stay.
+   */
   private readonly isOwnReference: OwnReference = (vmId, rule) =>
     [...this.lists].some(([name, list]) => {
       const stays = this.records.vm.has(name) && !this.context.deployed.isDestroyed;

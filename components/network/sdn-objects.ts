@@ -14,7 +14,7 @@ export interface SdnObject {
 
 type Listed = Record<string, unknown>;
 
-/** Values that tell an object from another one with its name. */
+/** The API parameters that distinguish Orrery's zone or VNet from another object with the same name. */
 const marks = { zone: ["controller", "vrf-vxlan"], vnet: ["zone", "tag"] };
 
 export async function planSdnObject(
@@ -58,7 +58,10 @@ export async function planSdnObject(
   return { changes };
 }
 
-/** Returns the objects of one kind that exist, and not only by name. */
+/**
+ * Returns the objects that exist in Proxmox VE with both their name and their identifying values. All must be of one
+ * kind.
+ */
 export async function existingObjects(api: Pick<ProxmoxApi, "call">, objects: readonly SdnObject[]) {
   const [{ kind } = {}] = objects;
   if (!kind) return [];
@@ -95,7 +98,7 @@ export async function planSubnetRemoval(
   };
 }
 
-/** Proxmox VE returns lists in any order. */
+/** Compares the given keys. It sorts comma-separated lists first, because Proxmox VE returns them in any order. */
 function matches(found: Listed | undefined, { values }: SdnObject, keys: string[]): boolean {
   const sorted = (value: unknown = "") => String(value).split(",").sort().join();
   return found !== undefined && keys.every((key) => sorted(found[key]) === sorted(values[key]));

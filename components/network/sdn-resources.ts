@@ -26,7 +26,7 @@ export class SdnResources {
   private readonly bridges: ApiResources<Bridge>;
   private readonly guards: pulumi.ResourceHook[];
   private readonly subnetOptions: Options;
-  /** The deployed and the planned ones. */
+  /** The deployed and the planned VNets. */
   private readonly vnets: SdnObject[] = [];
 
   /** @param names of the zone and the controller in the stack file */
@@ -35,7 +35,7 @@ export class SdnResources {
     const own = [...names, ...deployedNames(context)];
     this.context = context;
     this.objects = new ApiResources("sdn", context, (wanted, deployed) => planSdnObject(api, wanted, deployed));
-    // In an inline program, a hook cannot ask for this.
+    // Read this now, because in an inline program a hook can't ask whether the run is a preview.
     const isPreview = pulumi.runtime.isDryRun();
     this.bridges = new ApiResources("bridge", context, (wanted, deployed) =>
       wanted ? planBridge(api, own, wanted, deployed) : planDisconnection(context, deployed, isPreview),
@@ -88,15 +88,16 @@ export class SdnResources {
   /** Registers the check that all hosts have the bridge of an applied VNet. @returns the resource that its users wait for */
   bridge(name: string, bridge: Bridge, applier: Applier, { parent }: Options): pulumi.Resource {
     const check = this.bridges.add(name, bridge, { parent, dependsOn: applier });
-    // A destroy or an `up --target` skips a new resource, and would skip the deployed ones that depend on it.
+    // A destroy or an `up --target` skips a new resource, and would then skip the deployed resources that depend on it.
     const isAdded = this.context.deployed.has("deletion-guard") && !this.context.deployed.has(name);
     return isAdded ? applier : check;
   }
 }
 
 /**
- * Refuses to delete the check of a bridge while guests use it. That step follows the deletion of Orrery's VMs, and precedes
- * those of the subnets and the VNet. A preview still finds these VMs, and reports the guard before the first change instead.
+ * Refuses to delete the resource that checks a bridge while guests still use the bridge. The engine deletes this
+ * resource after Orrery's VMs, and before the subnets and the VNet. A preview would still find Orrery's VMs, so it
+ * skips this check and reports the guard that runs before the first change instead.
  */
 async function planDisconnection(
   { api, state }: ApiContext,

@@ -1,6 +1,7 @@
 /**
- * Finds what others have built on Orrery's SDN objects. Proxmox VE deletes a VNet under its guests. It refuses to delete
- * the parent of another object, but only after Orrery has deleted everything else.
+ * Finds the guests, subnets, VNets and zones of other owners that depend on Orrery's SDN objects. Proxmox VE deletes a
+ * VNet even while guests use it. It does refuse to delete the parent of another object, but by then Orrery has deleted
+ * everything else.
  * Source: github.com/proxmox/pve-network, src/PVE/Network/SDN (`on_delete_hook` of each plugin).
  */
 

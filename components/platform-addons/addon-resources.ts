@@ -113,7 +113,7 @@ export class AddonResources {
     const before = addon.after.flatMap((name) => [...this.resourcesOf(name), ...(name === "cilium" ? nodes : [])]);
     const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
     if (addon.fromGit) {
-      // Pulumi cannot detect when it is ready, and none of the add-ons that Pulumi applies depend on it.
+      // Pulumi can't detect when an add-on from Git is ready, and none of the add-ons that Pulumi applies depend on it.
       this.applied.set(addon.name, before);
       return;
     }
@@ -129,8 +129,8 @@ export class AddonResources {
   }
 
   /**
-   * Keeps the address pools and BGP settings of a Cilium that another tool takes over. Only an option in the state
-   * prevents a deletion, so this run sets it, and the next one removes them from the state.
+   * Keeps Cilium's address pools and BGP settings when another tool takes Cilium over. `retainOnDelete` only works once
+   * it is in the state, so this run sets the option, and the next run removes the objects from the state.
    */
   retainCiliumObjects(): void {
     if (this.applied.has("cilium")) return;
@@ -161,8 +161,9 @@ export class AddonResources {
   }
 
   /**
-   * Talos deletes Spegel's files when a node gets other mirrors, so its pods must restart after the last node. The state
-   * does not record this order, because the release must outlive a node.
+   * Makes Spegel wait for the last node, because Talos deletes Spegel's files when a node gets other registry mirrors,
+   * and Spegel's pods must then restart. The state doesn't record this order, because the Helm release must outlive a
+   * node.
    */
   private afterNodes({ name }: AddonPlan): Dependency[] {
     return name === "spegel" ? [whenRegistered(this.args.configurations).then(() => this.kubernetes)] : [];
@@ -228,7 +229,9 @@ export class AddonResources {
     );
   }
 
-  /** Creates the engine's objects in order. Dependent add-ons wait for the last one to be ready. */
+  /**
+   * Creates the objects for Argo CD, Flux or Sveltos in order. Dependent add-ons wait until the last object is ready.
+   */
   private createHanded(addon: AddonPlan, { objects, waitFor }: EngineObjects, dependsOn: Dependency[]) {
     const made: pulumi.Resource[] = [];
     for (const [index, object] of withResetProfiles(objects, this.args.storedInputs).entries()) {
@@ -250,7 +253,7 @@ export class AddonResources {
     return made;
   }
 
-  /** Custom resources wait for the definitions among the same objects. */
+  /** Creates an add-on's additional objects. Custom resources wait for their CRDs if those are in the same list. */
   private createObjects(addon: AddonPlan, dependsOn: pulumi.Resource[]): pulumi.Resource[] {
     const definitions = addon.objects.filter(isDefinition).map((object) => ({
       group: valueAt(object, ["spec", "group"]),

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 
-/** Steps of its own that a feature runs around the add-ons. */
+/** Extra steps that a feature runs before and after the add-ons. */
 export interface AddonSteps {
   /** Returns the resources that an add-on waits for, and can register them. */
   before(addon: string): pulumi.Resource[];

@@ -21,11 +21,12 @@ export function createProvider(
     enableSecretMutable: true,
     // The same for ConfigMaps, which engines in the cluster read.
     enableConfigMapMutable: true,
-    // `deleteUnreachable` and `skipUpdateUnreachable` stay disabled. The first deletes everything from the state if
-    // the API is unavailable during a refresh; the second skips changes silently. Unchanged add-ons do not need the
-    // API, so an unavailable one does not block the changes that repair it.
-    // Only the first can be enabled by its variable, which the provider's error names as the way out for a lost cluster.
-    // The second is only set against its variable, because a new input would update every deployed provider.
+    // `deleteUnreachable` and `skipUpdateUnreachable` stay disabled. `deleteUnreachable` deletes everything from the
+    // state if the API is unavailable during a refresh, and `skipUpdateUnreachable` skips changes silently. Unchanged
+    // add-ons don't need the API, so an outage doesn't block the changes that repair it. Users can still enable
+    // `deleteUnreachable` with its environment variable, which the provider's error suggests for a lost cluster.
+    // `skipUpdateUnreachable` is only set to override its variable, because a new input would update every deployed
+    // provider.
     ...(process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE ? { skipUpdateUnreachable: false } : {}),
   };
   return new Provider(`${name}-kubernetes`, args, opts);

@@ -1,4 +1,7 @@
-/** Keeps the form of an unchanged node's configuration, so that an update of Orrery shows no changes. */
+/**
+ * Keeps an unchanged node's machine configuration in the form (the version of Orrery's own patches) that it was
+ * deployed with, so that updating Orrery shows no changes.
+ */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import type { DeployedNode, FormRecord, RecordedForm } from "../../src/model/facts.ts";
@@ -49,7 +52,10 @@ export function appliedConfiguration(
   return { text: found.text, record: knownValue(found).then((known) => (known ? known.record : ifUnknown)) };
 }
 
-/** An `up` stores its records before it changes the nodes, and can fail before it reaches this one. */
+/**
+ * Returns the form that the node really has. An `up` stores its records before it changes the nodes, and can fail
+ * before it reaches this node.
+ */
 function appliedForm({ replaces, ...form }: FormRecord, hash: string): RecordedForm | undefined {
   return replaces?.hash === hash ? replaces.form : form;
 }

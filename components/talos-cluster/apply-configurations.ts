@@ -49,7 +49,7 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
     const args = {
       node: addressOf(node),
       ...(node.metal ? { endpoint: metalEndpoint(node, deployed, configurations.get(node.name)) } : {}),
-      // Maintenance mode only supports this mode. For a running node, the gate has already checked whether it can reboot.
+      // Maintenance mode only supports `auto`. For a running node, the gate has already checked whether it can reboot.
       applyMode: "auto",
       // This write-only property is only stored once in the state, and a renewed certificate does not change the node.
       clientConfigurationWo: clientConfiguration,
@@ -58,7 +58,8 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
     };
     const opts = {
       parent,
-      // Outside a list, `mergeOptions` turns a promise into outputs, which each search all properties of all its resources.
+      // Wrap the promise in a list. Otherwise `mergeOptions` turns it into outputs, and each of those searches all
+      // properties of all its resources, which is slow.
       dependsOn: asDependsOn([dependsOn(node)]),
       hooks: hooks.configuration,
       ...(vm ? { deletedWith: vm } : {}),
@@ -87,7 +88,8 @@ function storedOrder(
     const own = vm ? [vm, ...(machineParts.get(vm) ?? [])] : network;
     const names = predecessors.get(node.name);
     const before = resourcesOf(names);
-    // Only the first nodes of a rollout depend on all VMs. With all new workers, the size of the state would be quadratic.
+    // Only the first nodes of a rollout depend on all VMs. If every new worker did too, the state would grow
+    // quadratically.
     const isNewWorker = node.role === "worker" && !names;
     return [...own, ...(before.length > 0 || isNewWorker ? before : vms.values())];
   };
@@ -100,8 +102,9 @@ interface Turns {
 }
 
 /**
- * Waits for the turns in this run, without a dependency in the state. The order of the control planes follows the VIP,
- * and the place of the upgrade follows the canaries, so a recorded one could contain a cycle.
+ * Makes each node wait for its turn in this run, without recording a dependency in the state. The order of the control
+ * plane nodes depends on which one holds the VIP, and the position of the upgrade depends on the canaries, so a
+ * recorded order could contain a cycle.
  */
 function orderOfRun(
   { deployed, netboot }: ClusterContext,

@@ -19,7 +19,7 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   backupStore?: pulumi.Output<StoreAccess>;
   /** Cilium, if it is upgraded before the nodes. @default it is deployed after the nodes */
   cilium?: Promise<pulumi.Resource[]>;
-  /** Resolves after that Cilium, to whether the engine has upgraded it. @default the nodes do not wait for it */
+  /** Resolves after `cilium`, to whether the engine has upgraded Cilium. @default the nodes do not wait for it */
   hasCilium?: () => Promise<boolean>;
   /** New workers that can only boot once the cluster's Tinkerbell runs, so that no add-on may wait for them. @default none */
   netboot?: { nodes: readonly string[]; tinkerbell: Promise<pulumi.Resource[]> };

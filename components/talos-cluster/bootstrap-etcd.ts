@@ -29,7 +29,7 @@ export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured
     controlPlanes: members.map((node) => ({ name: node.name, address: addressOf(node) })),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
   };
-  // Another number updates the resource, so that the engine calls the hook. A destroy does not.
+  // A new count updates the resource, so that the engine calls the revert hook. A destroy doesn't.
   const reverts = (deployed.reverts ?? 0) + (revert ? 1 : 0);
   const before = revert
     ? withoutNetbooted(cluster, configured)
@@ -38,7 +38,8 @@ export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured
     `${cluster.name}-bootstrap`,
     {
       create: bootstrapProgram,
-      // If all control planes were new, the cluster would appear to be new.
+      // An update only joins and never bootstraps, because a cluster whose control plane nodes are all new would look
+      // like a new cluster.
       update: joinProgram,
       environment: {
         ORRERY_BOOTSTRAP: JSON.stringify(request),

@@ -67,7 +67,8 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
     const installer = pulumi.output(own ?? image.installer);
     const patches = (form: PatchForm): Patches =>
       installer.apply((each) => pulumi.all(resolveTexts(patchesIn(form)(node, each), secretKeys)));
-    // Up to its own version, the provider's library reads all documents, and its text is that of deployed nodes.
+    // The provider's Talos library can read all documents up to its own Talos version, and deployed nodes have the text
+    // that it generates. Newer versions need `talosctl`.
     const generate = onceForEachForm((form) =>
       hasDocuments(facts.release.talos)
         ? withTalosctl(facts, node, patches(form), cluster, similar)
@@ -133,8 +134,9 @@ function mockedConfiguration(patches: string[]): string {
 }
 
 /**
- * Returns the provider's text for Talos 1.14, which a deployed node can have. It has other quotes than that of
- * `talosctl`. It is empty if the provider rejects a newer setting, which only the function without outputs can catch.
+ * Returns the configuration that the provider generates for Talos 1.14, which a deployed node can still have. Its
+ * quoting differs from `talosctl`'s. The result is empty if the provider rejects a newer setting. Only
+ * `getConfiguration` lets us catch that error; `getConfigurationOutput` doesn't.
  */
 function formerText(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
   const request = requestFor(facts, node, patches, secrets) as unknown as GetConfigurationArgs;

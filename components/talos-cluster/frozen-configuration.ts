@@ -8,10 +8,12 @@ interface Frozen {
 }
 
 /**
- * Returns what keeps the configuration of an offline node unchanged. The state can lack its write-only inputs, which only
- * the Orrery CLI repairs (`completeFrozenInputs`). Its preview passes an unknown configuration instead, which is not a
- * change. An update cannot do that, so the preview of plain Pulumi must fail like its update.
- * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0: pkg/talos/talos_machine_configuration_apply_resource.go
+ * Returns the inputs and options that keep an offline node's configuration unchanged. The state can lack the write-only
+ * inputs, which only the Orrery CLI repairs (`completeFrozenInputs`). The CLI's preview passes an unknown configuration
+ * instead, which doesn't count as a change. An update can't do that, so a preview with plain Pulumi must fail just as
+ * its update would.
+ * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0:
+ * pkg/talos/talos_machine_configuration_apply_resource.go
  * (`ModifyPlan`).
  */
 export function frozenConfiguration(node: NodePlan, correctsState = false): Frozen {

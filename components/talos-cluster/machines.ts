@@ -29,7 +29,8 @@ export function createMachines(
   // VMs wait for the secrets, so a state without secrets has no VMs. Any that exist then belong to another state.
   const common = { parent, dependsOn: [...cluster.network, secrets] };
   const beforeCreate = [...afterRecords(cluster, forms), ...(hooks.machine?.beforeCreate ?? [])];
-  // A replacement has the same VM ID, so it must delete first. `machineGuard` refuses that, and so the replacement.
+  // A replacement has the same VM ID, so it must delete the old VM first. `machineGuard` refuses that deletion, which
+  // also stops the replacement.
   const guarded = {
     deleteBeforeReplace: true,
     hooks: { ...hooks.machine, beforeCreate, beforeDelete: [machineGuard.hook] },
@@ -41,7 +42,8 @@ export function createMachines(
     vms.set(node.name, vm);
   }
 
-  // The VM of a removed node stays while its host is down. It can boot and join again, so it must leave once more.
+  // The VM of a removed node stays while its host is down. It can boot and rejoin the cluster, so the hooks must remove
+  // the node again before the VM is deleted.
   const beforeDelete = [machineGuard.hook, ...(hooks.configuration.beforeDelete ?? [])];
   parkVms(cluster, { ...common, hooks: { beforeDelete } });
 
@@ -54,8 +56,8 @@ export function createMachines(
 }
 
 /**
- * Delays a VM that takes the place of a lost one until the component has stored that. After a killed run, the next one would
- * otherwise take the new VM for a clone.
+ * Delays the creation of a VM that replaces a lost VM until the component has recorded the replacement. Otherwise,
+ * after a killed run, the next run would mistake the new VM for a clone.
  */
 function afterRecords({ name, deployed }: ClusterContext, forms: ReadonlyMap<string, unknown>): pulumi.ResourceHook[] {
   if (!Object.values(deployed.vmRecords?.vms ?? {}).some(({ mayBeReplaced }) => mayBeReplaced)) return [];

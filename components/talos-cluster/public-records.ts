@@ -1,3 +1,7 @@
+/**
+ * Records digests of the plain-text values in each node's patches, so that a later run knows which values aren't
+ * secret.
+ */
 import type { Deployed, NodePlan } from "../../src/model/facts.ts";
 import { type PublicValues, publicRecord } from "../../src/operations/configuration/public-values.ts";
 import { sendReport } from "../../src/operations/hooks/hooks.ts";
@@ -19,7 +23,8 @@ export class PublicRecords {
   constructor(context: Context) {
     this.context = context;
     this.placedPatches = placedClusterPatches(context);
-    // A record with `grow` would change for nodes that keep their configuration.
+    // Record the patches without `grow`, because the record would otherwise change for nodes that keep their
+    // configuration.
     this.recordedPatches = placedClusterPatches({ ...context, ...fixedVolumesForm });
   }
 
@@ -36,7 +41,10 @@ export class PublicRecords {
     return publicRecord(inForm(generation, [endpoint, ...this.patchesOf(node, this.recordedPatches)]));
   }
 
-  /** Adds Talos' defaults and its own spelling of values, from configurations with keys that no cluster uses. */
+  /**
+   * Returns a node's public values before and after this run. Both include Talos' defaults and Talos' own spelling of
+   * values, taken from configurations that are generated with keys that no cluster uses.
+   */
   compared(name: string): PublicValues {
     const { facts, deployed } = this.context;
     const node = facts.nodes.find((each) => each.name === name);

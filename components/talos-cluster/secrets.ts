@@ -26,7 +26,8 @@ export function createSecrets(
       parent,
       // The provider only marks individual properties as secret. Read as a whole, they would be plain text.
       additionalSecretOutputs: ["machineSecrets", "clientConfiguration"],
-      // The first version stays, as the form of the configurations. A lower one would replace the secrets.
+      // Keep the first Talos version, which also selects the format of the configurations. A lower version would
+      // replace the secrets.
       ignoreChanges: ["talosVersion"],
       hooks: { beforeCreate: [keepSecrets(name, deployed)], ...(installsMetal && { beforeDelete: [reset] }) },
       // Without these secrets, the cluster is permanently inaccessible.

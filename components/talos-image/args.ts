@@ -29,7 +29,7 @@ export interface TalosImageArgs extends WithGroups {
   vms?: MetalMachine[];
 }
 
-/** Tells the complete arguments from `{ plan }` and from a user's settings, whose `release` is a name. */
+/** Distinguishes the complete arguments from `{ plan }` and from a user's settings, whose `release` is a name. */
 export function areImageArgs(args: unknown): args is TalosImageArgs {
   return isObject(args) && !("plan" in args) && isObject(args.release) && isObject(args.proxmox);
 }

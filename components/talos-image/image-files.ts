@@ -1,7 +1,8 @@
 /**
- * Deletes boot images, but only with `retiredImages: remove`: another site on the storage uses the same file for the same
- * release. The provider would delete whichever file has the name, and Proxmox VE does so even if a VM has it in a drive
- * and then no longer starts. A hook deletes them, because `retainOnDelete` cannot change in the run that drops a resource.
+ * Deletes boot images, but only with `retiredImages: remove`, because another site on the same storage uses the same
+ * file for the same release. The provider would delete whichever file has the name. Proxmox VE allows that even if the
+ * ISO is in a VM's drive, and the VM then no longer starts. A hook does the deletion, because `retainOnDelete` can't
+ * change in the run that drops a resource.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Delete`).
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -34,7 +35,10 @@ function hasRetainedFiles({ state }: Pick<Context, "state">): boolean {
   return Object.values(state).some(({ type, outputs }) => type === types.talosImage && outputs.retainsFiles);
 }
 
-/** Returns why boot images must not be deleted with their stack. One that cannot be read is refused at its step. */
+/**
+ * Returns why boot images must not be deleted with their stack. An image that can't be read now is refused later, by
+ * its deletion hook.
+ */
 export async function usedImagesProblems(context: Context, site: Site): Promise<string[]> {
   if (site.retiredImages !== "remove") return [];
   const problems: string[] = [];
@@ -106,7 +110,8 @@ export class ImageFiles {
       return refusedIf(await problemOf({ ...context, api }, site, urn));
     };
     const removes = site.retiredImages === "remove";
-    // The provider deletes a file whose stored resource is not retained, with this hook or without any.
+    // If the stored resource lacks `retainOnDelete`, the provider deletes the file itself, whether it has this hook or
+    // none.
     const used = guardHook("boot-images", "used-boot-image", guard);
     if (removes || !this.isRetained) context.deployed.preflight?.beforeDeletions(guard);
     const [info, isPreview] = [hookLog("info"), pulumi.runtime.isDryRun()];

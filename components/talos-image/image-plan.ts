@@ -57,7 +57,7 @@ export function machinesIn({ nodes, release }: ClusterFacts, kind: "metal" | "vm
   return nodes.filter((node) => node[kind]).map((node) => installedMachine(release, node));
 }
 
-/** Returns the reference of a node's installer. Only an own one can have a digest. */
+/** Returns the image reference of a node's installer. Only a custom installer's reference can have a digest here. */
 export function installerOf(release: Release, node: NodePlan): string {
   if (node.image?.installer) return node.image.installer;
   return planInstaller(release, installedMachine(release, node), node.metal ? "metal" : release.platform).reference;

@@ -38,7 +38,7 @@ export function withExistingImages(
       const earlier = withoutDigests(release, late);
       const name = nameOfImage(earlier);
       const recorded = late.map((image) => checksums.get(keyOf(name, image)));
-      // Another digest than the first one asks for other content.
+      // A digest that differs from the first recorded one asks for different content, and so needs a new image.
       if (late.some((image, index) => (recorded[index] ?? hashOf(image)) !== hashOf(image))) continue;
       if (exists(name) || recorded.some(Boolean)) return earlier;
     }

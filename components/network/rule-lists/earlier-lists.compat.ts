@@ -1,6 +1,7 @@
 /**
- * Lists that earlier releases have stored. The engine only keeps the provider from deleting them by position if the state
- * has `retainOnDelete`, so one that has other rules or users is registered once more before it can be deleted.
+ * Handles the firewall rule lists that earlier Orrery releases have stored. The provider deletes rules by position
+ * unless the state has `retainOnDelete`. So a list with an administrator's rules, or a group that other guests use, is
+ * registered once more with that option before it can be deleted.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { type Observation, observe } from "../../../src/model/observation.ts";

@@ -1,4 +1,7 @@
-/** Decides which rules of a list are Orrery's, and who can change them without touching the others. Pure functions. */
+/**
+ * Decides which firewall rules in a list are Orrery's, and whether the provider or the REST API can change them without
+ * touching an administrator's rules. Pure functions.
+ */
 import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../src/proxmox/firewall/rules.ts";
 import { hasOwnKind, isFormerRule } from "../firewall.ts";
 
@@ -37,7 +40,10 @@ export function foreignRules(list: KnownList, found: FoundList): FoundRule[] {
   return without(found.rules, ownRules(list));
 }
 
-/** In a list without a record, returns other rules that can be ours too, for a range that has left the stack file. */
+/**
+ * Returns the rules that look foreign, but that Orrery may have written for a range that has since left the stack file.
+ * Only a list without a record has such rules.
+ */
 export function doubtfulRules(list: KnownList, found: FoundList): FoundRule[] {
   const { record, stored = [] } = list;
   return record ? [] : foreignRules(list, found).filter((rule) => hasOwnKind(rule) && hasRule(stored, rule));
@@ -86,7 +92,7 @@ export function writerOf(list: KnownList, found: FoundList | undefined, run: Cir
   const foreign = foreignRules(list, found);
   if (foreign.length === 0 && !isForeignGroup(list, found)) return "provider";
   if (!stored) return "api";
-  // Only the engine knows which rules are wanted.
+  // A transform may have added these rules, and only the engine sees the result of transforms.
   const canBeTransformed = run.hasTransforms && foreign.length > 0 && without(foreign, stored).length === 0;
   if (record ? record.isTransformed : canBeTransformed) return "provider";
   const needsChange = (rules: FoundRule[]) => Object.values(ruleChanges(list, rules)).flat().length > 0;
