@@ -61,7 +61,10 @@ function linesOfFile(start: string, note: string, answer: Answer, stack: string)
   });
 }
 
-/** Returns the paths of the objects that an answer's lines start with, which two pasted answers must not both have. */
+/**
+ * Returns the paths of the top-level maps in an answer's YAML. If two answers share one, pasting both would duplicate a
+ * key.
+ */
 export function openedKeys(answer: Answer, stack: string): string[] {
   return blocksOf(answer, stack).flatMap(({ parent, entries }) =>
     Object.keys(entries)
@@ -142,7 +145,10 @@ function yamlLines(entries: Record<string, unknown>, isFlow: boolean): string[] 
   );
 }
 
-/** JSON is YAML. Only a word that no parser reads as a number or a boolean can do without its quotes. */
+/**
+ * Formats a value as flow-style YAML. Strings get JSON quotes, except for words that no parser reads as a number or a
+ * boolean.
+ */
 function flowYaml(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flowYaml).join(", ")}]`;
   if (isObject(value))

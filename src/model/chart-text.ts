@@ -18,7 +18,7 @@ const listed = 8;
 /** With more new charts, such as in a new cluster, a summary only counts their images. */
 const fewCharts = 3;
 
-/** In the order of their importance. */
+/** The symbol of each action, most important action first. */
 const marks: Record<ObjectChange["action"], string> = {
   delete: "-",
   replace: "±",
@@ -92,7 +92,7 @@ function isLoss({ action }: ObjectChange): boolean {
   return action === "delete" || action === "replace";
 }
 
-/** A new release can also take over objects that exist. */
+/** Returns whether a release only creates objects. A new release can also take over existing ones. */
 function isInstallation({ from, objects }: ReleaseChanges): boolean {
   return from === undefined && objects.every(({ action }) => action === "create");
 }

@@ -39,8 +39,8 @@ export interface DeployedFile {
   /** Start of the ID of its Git blob, `absent`, or `untracked`. */
   version: string;
   /**
-   * Set if the file has returned to this version, which older checkouts then have in their history too: how often the
-   * file has got it, and the versions that have followed it before.
+   * Set if the file was reverted to this version, which older checkouts then have in their history too. `count` is how
+   * often the file has had the version, and `undone` lists the versions that were reverted.
    */
   revert?: { count: number; undone: string[] };
   /** How often earlier commits have deleted a file that is now untracked. @default 0 */
@@ -60,7 +60,7 @@ export interface DeployedContent {
   recent: string[];
   /** First commit of the repository. @default the clone was shallow */
   root?: string;
-  /** The clone that has deployed, and the files that another one had deployed before it. @default a CI job */
+  /** The clone that deployed, and the files that another clone had deployed before it. @default a CI job */
   clone?: { id: string; inherited: DeployedFiles };
 }
 

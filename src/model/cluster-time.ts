@@ -1,4 +1,4 @@
-/** Returns the time from which the ages of objects and backups count. In the lab, they have the times of its own clock. */
+/** Returns the current time for computing the ages of objects and backups. The lab has its own clock. */
 export function clusterTimeMs(): number {
   return Date.parse(process.env.ORRERY_LAB_TIME ?? "") || Date.now();
 }

@@ -2,7 +2,7 @@
 
 export class MissingCredential extends Error {}
 
-/** A talosconfig that opens no cluster. Without a file, `talosctl` would use `~/.talos/config`. */
+/** An empty talosconfig, which gives access to no cluster. Without a file, `talosctl` would use `~/.talos/config`. */
 export const noContexts = "contexts: {}\n";
 
 /**

@@ -41,7 +41,7 @@ const followedBy = (words: string, ...effects: EffectKind[]): Impact => ({
   describe: (what, detail) => `${what}, ${words}${detail}`,
 });
 
-/** Each entry has both the words and the effects, so that they cannot disagree. */
+/** The possible impacts of a change. Each entry has both the wording and the effects, so that they can't disagree. */
 const impacts = {
   none: { effects: [], describe: (what) => what },
   "no-reboot": followedBy("without a reboot"),
@@ -111,7 +111,10 @@ export function describeUpgrade(upgrade: PlannedUpgrade): string {
   return [`upgrade to release ${upgrade.release}`, ...upgradeLines(upgrade)].join("\n  ");
 }
 
-/** `up` waits for a silent node, because an interrupted run can have left it rebooting. */
+/**
+ * Returns an upgrade's blockers as provisional refusals. `up` waits for a node that doesn't answer, because an
+ * interrupted run can have left it rebooting.
+ */
 export function verdictsOfUpgrade({ blockers }: PlannedUpgrade): Refused[] {
   return blockers.map((problem) => refused(`the upgrade is blocked: ${problem}`, { isProvisional: true }));
 }

@@ -14,7 +14,7 @@ export function isProvider(manager: string): boolean {
   return manager.startsWith("pulumi-kubernetes");
 }
 
-/** Returns the managers of a field. That includes those of an atomic value around it. */
+/** Returns the field managers of a field, including the managers of an atomic parent value. */
 export function managersAt(object: unknown, path: readonly string[]): string[] {
   const all = (valueAt(object, ["metadata", "managedFields"]) ?? []) as Manager[];
   const keys = path.map((key) => `f:${key}`);

@@ -14,7 +14,10 @@ export interface Finding {
   allowedBy?: string;
   /** Only for a refusal in a preview: `up` starts anyway, because it waits for the cluster and checks again. @default false */
   isProvisional?: true;
-  /** Limits it to add-ons, by the beginnings of their resources' names. Only `--target` notices it. @default no limit */
+  /**
+   * Limits the finding to the add-ons whose resource names have these prefixes. It only matters with `--target`.
+   * @default no limit
+   */
   prefixes?: readonly string[] | undefined;
 }
 
@@ -90,7 +93,7 @@ function conclusionsFrom(
   ];
 }
 
-/** Downstream clusters report the same mistake in their common settings. */
+/** Joins the texts without duplicates, because downstream clusters all report a mistake in their common settings. */
 function joined(findings: readonly Finding[]): string {
   return [...new Set(findings.map(({ text }) => text))].join("\n");
 }

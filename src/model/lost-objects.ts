@@ -1,6 +1,7 @@
 /**
- * How to find and recognize an object whose creation has lost its response. The Orrery CLI adopts such an object
- * (`src/cli/state-repair`), and the program alone deletes it (`src/proxmox/leftovers.ts`). Both leave all others unchanged.
+ * Finds and recognizes an object that was created although the response to the request was lost. The Orrery CLI adopts
+ * such an object (`src/cli/state-repair`), and under plain Pulumi the program deletes it (`src/proxmox/leftovers.ts`).
+ * Both leave all other objects unchanged.
  */
 import { isObject } from "../config/is-object.ts";
 import { settingsIn } from "./api-settings.ts";
@@ -169,7 +170,10 @@ function uploadedFileId({ sourceRaw, sourceFile, ...inputs }: Bag): string | und
   return volume(inputs, bag(sourceRaw).fileName ?? text(fileName) ?? text(path)?.split("/").at(-1));
 }
 
-/** The provider finds rules by their location and ignores the ID. Recorded rules keep theirs. */
+/**
+ * Returns an ID for a list of firewall rules. The provider finds rules by their location and ignores the ID, and rules
+ * that are already in the state keep their ID.
+ */
 function rulesId(inputs: Bag, resources: Resource[]): string {
   const place = placeOfRules(inputs);
   const recorded = resources.find(

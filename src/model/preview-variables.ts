@@ -28,9 +28,9 @@ export function failingRefusals(env: NodeJS.ProcessEnv = process.env): FailingRe
 }
 
 /**
- * Returns the refusals that fail a preview of Pulumi. The one inside `up` usually leaves that to the preflight, but
- * only the engine knows the steps of a selection, and only the user can answer a decision. With `--refresh`, the guards
- * see an outdated state, which only the update corrects.
+ * Returns the refusals that fail a preview of plain Pulumi. The preview inside `pulumi up` usually leaves refusals to
+ * the preflight, with two exceptions: only the engine knows the steps of a selection such as `--target`, and only the
+ * user can answer a decision. With `--refresh`, the guards see an outdated state, which only the update corrects.
  */
 export function failingRefusalsOf(command: EngineCommand, env: NodeJS.ProcessEnv = process.env): FailingRefusals {
   const { verb, selection, refreshes } = command;
@@ -45,12 +45,13 @@ export function includesEdits(
   hasNewRelease: boolean,
   env: NodeJS.ProcessEnv = process.env,
 ): boolean {
-  // The preview before a question must show what the answer starts.
+  // The preview before a confirmation prompt must show exactly what a "yes" starts.
   if (command.verb !== undefined && command.verb !== "preview") return false;
   if (env[afterSharedVariable]) return isEnabled(afterSharedVariable, env);
   // This flag asks about the cluster's next `up`, which reads the deployed `shared`.
   if (isReview(command)) return !command.expectsNoChanges;
-  // A new release has no other plan: `up` refuses it before any change, and so does a preview that must fail for refusals.
+  // A new release can only be planned with the edits. `up` refuses it before any change, and so does a preview that
+  // must fail for refusals.
   return hasNewRelease && (failingRefusals(env) ?? "none") === "none";
 }
 

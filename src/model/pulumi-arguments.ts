@@ -45,7 +45,7 @@ const common: Options = {
   "tracing-header": text,
 };
 
-/** Other commands use these letters for other flags. */
+/** Flags of the commands that run the engine. Other commands use the same letters for different flags. */
 const ofOperations: Options = {
   ...common,
   target: { ...text, short: "t" },
@@ -105,7 +105,7 @@ function parsed(args: readonly string[], options: Options): PulumiArguments {
   const { tokens, positionals } = parseArgs({ args: args.map(withLongName), options, strict: false, tokens: true });
   const flags: PulumiArguments["flags"] = Object.create(null);
   for (const token of tokens) {
-    // A group such as `-ys=luna` still has the sign.
+    // In a group of short flags such as `-ys=luna`, the value still starts with `=`.
     if (token.kind === "option")
       flags[token.name] = [...(flags[token.name] ?? []), token.value?.replace(/^=/, "") ?? "true"];
   }

@@ -50,7 +50,10 @@ export function decodeReport(severity: string, text: string): Report | undefined
 /** Why a run has failed: etcd has lost its data, the connection to the engine broke, or a condition refuses a change. */
 export type FailureReason = "lost-etcd" | "lost-engine" | "condition";
 
-/** A program that fails may be unable to send a report. The CLI runs it in its own process, so they share this. */
+/**
+ * The reasons for failures, by message. A failing program may be unable to send a report, but the Orrery CLI runs the
+ * program in its own process, so both share this map.
+ */
 const failures = new Map<string, FailureReason>();
 
 /** Returns the message of an error, or a part of it, and records its reason for {@link failureReasonOf}. */

@@ -1,7 +1,7 @@
 /**
- * The serial of a state is the time of its last deployment, in milliseconds, and never falls. Pulumi's own time of a state
- * cannot tell copies apart, because a refresh or a refused run renews it. Unlike a count, a time also puts an imported or
- * a recovered state above all earlier ones while its cluster is down.
+ * A state's serial is the time of its last deployment, in milliseconds, and never decreases. Pulumi's own timestamp
+ * can't tell copies of a state apart, because a refresh or a refused run renews it. Unlike a counter, a time also ranks
+ * an imported or recovered state above all earlier states while its cluster is down.
  */
 import { types } from "./resource-types.ts";
 

@@ -20,7 +20,10 @@ export interface Refused extends Named {
   isProvisional?: true;
 }
 
-/** The guard got no answer. `up` starts, because it can be the repair, but only takes the step after an answer. */
+/**
+ * The guard got no answer from the system that it checks. `up` still starts, because it may be the repair, but only
+ * takes the guarded step once the system answers.
+ */
 interface Unknown extends Named {
   kind: "unknown";
   text: string;

@@ -12,7 +12,10 @@ export interface RecordedDisk extends DiskPlace {
   interface: string;
   /** `local-lvm:vm-100-disk-1`. @default an `up` has begun to create the disk */
   volume?: string;
-  /** Its last place from Orrery. @default it was not moved or enlarged by hand, or the stack file has followed */
+  /**
+   * Storage and size that Orrery last gave the disk.
+   * @default it was not moved or enlarged by hand, or the stack file has followed
+   */
   planned?: DiskPlace;
 }
 

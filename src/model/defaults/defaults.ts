@@ -20,7 +20,7 @@ export interface ReleasedVersions {
 /** `npm run defaults` writes the file. The defaults `next` have no entry. */
 export const releasedVersions: Readonly<Partial<Record<Defaults, ReleasedVersions>>> = released;
 
-/** Without a name in the release, a cluster keeps those that `keptDefaults` has found. */
+/** Returns a cluster's defaults. If its release names none, the cluster keeps those that `keptDefaults` has found. */
 export function defaultsOf({ release, defaults }: DefaultsFacts): Defaults {
   return release.defaults ?? defaults ?? oldestDefaults;
 }
