@@ -67,7 +67,7 @@ const common = { color: "never", suppressOutputs: true, userAgent } as const;
 export class Engine {
   readonly folders: Folders;
   readonly settings: EngineSettings;
-  /** Stacks whose states this command can have changed, as it has first opened them. */
+  /** The stacks whose states this command may have changed, each as the command first opened it. */
   readonly changed = new Map<string, EngineStack>();
   private resolved?: Promise<void>;
   private reported?: Promise<string | undefined>;
@@ -85,7 +85,8 @@ export class Engine {
   }
 
   /**
-   * Finds the backend and repairs its metadata once, and returns the additional environment variables of the CLI and its providers.
+   * Finds the backend and repairs its metadata once. Returns the extra environment variables for the Pulumi CLI and its
+   * providers.
    * @throws Error if the backend has two states
    */
   async connect(): Promise<Record<string, string>> {
@@ -123,7 +124,7 @@ export class Engine {
     return folder ? damagedStates(folder, this.project, stack) : [];
   }
 
-  /** Replaces the error of the CLI's parser, which names neither the file nor a way out. */
+  /** Replaces the Pulumi CLI's parser error, which names neither the damaged file nor a fix. */
   private async explain(error: unknown, stack?: string): Promise<never> {
     const isOfParser = /checkpoint|JSON|invalid character|EOF/.test(messageOf(error));
     const [damage] = isOfParser ? await this.damagedStates(stack) : [];
@@ -333,7 +334,7 @@ export class EngineStack {
    */
   async locks(): Promise<Lock[]> {
     const { type, state } = (this.opened.deployment?.secrets_providers ?? {}) as SecretsProvider;
-    // Only Pulumi Cloud has this provider. A new stack has no state that names one.
+    // Only Pulumi Cloud has the secrets provider `service`. A new stack has no state that names its provider yet.
     if (this.opened.deployment ? type === "service" : this.canBeInCloud) return [];
     if ((await this.engine.stateFolder())?.isLocked(this.name) === false) return [];
     const provider = state?.url ?? type ?? this.engine.settings.lab?.secretsProvider ?? "default";

@@ -20,7 +20,10 @@ export interface Reading {
   problem?: string;
   /** Whether the program is `certain` to fail in a deployment too, or that is `possible`. @default the mocks explain the problem */
   fault?: "certain" | "possible";
-  /** The settings that decide the stage in CI, which can be known without the others. Absent if they may rest on a guess. */
+  /**
+   * The settings that select the CI stage. They can be known even if the other arguments aren't, and are absent if they
+   * may depend on a mocked value.
+   */
   stage?: { purpose?: string; after?: string };
   /** Whether the program can define something else with its secrets, its providers and the states. @default false */
   needsEngine?: boolean;
@@ -32,7 +35,8 @@ const stop = "stopped after reading the arguments of Cluster";
 export async function readWithMocks(project: string, stack: string): Promise<Reading> {
   const name = String(projectSettings(project).name ?? "orrery");
   let hasGuessed = usesEsc(readText(join(project, stackFileName(stack))));
-  // In a preview, all outputs that the mocks leave out are unknown. Functions and reads have no such result.
+  // In a preview, all outputs that the mocks leave out are unknown. Provider functions and resource reads can't return
+  // an unknown, so their mocked results count as guesses.
   const mocks: pulumi.runtime.Mocks = {
     newResource({ id }) {
       if (id) hasGuessed = true;
@@ -56,7 +60,7 @@ export async function readWithEngine(stack: EngineStack): Promise<Reading> {
   let reading: Reading | undefined;
   const program = async (): Promise<never> => {
     reading = await read(stack.engine.folders.project);
-    // After a success, the engine would plan to delete the cluster.
+    // Fail on purpose. If the program succeeded without resources, the engine would plan to delete the cluster.
     throw new pulumi.RunError(stop);
   };
   const failure = await (await stack.stack()).preview({ program, color: "never" }).catch(messageOf);

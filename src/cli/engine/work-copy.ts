@@ -76,7 +76,10 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   }
 }
 
-/** Returns a text whose values stay the same when the engine rewrites it. An invalid one keeps the places of its errors. */
+/**
+ * Returns a stack file whose values stay the same when the engine rewrites it. An invalid file is returned unchanged,
+ * so that its errors keep their positions.
+ */
 function forEngine(text: string): string {
   const { content } = readYaml(text);
   return content ? stackYaml(content, text) : text;
@@ -166,7 +169,7 @@ function contentOf(text: string): Record<string, unknown> {
   return record(stackContent(text));
 }
 
-/** Replaces a link to another target, because the project folder can be moved. */
+/** Creates a symlink, or replaces one that points elsewhere, because the project folder can be moved. */
 function link(path: string, target: string): void {
   const existing = lstatSync(path, { throwIfNoEntry: false });
   if (existing && (!existing.isSymbolicLink() || readlinkSync(path) === target)) return;

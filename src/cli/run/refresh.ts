@@ -20,8 +20,8 @@ const unreachable = "failed to read resource state due to unreachable cluster";
 const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
 
 /**
- * Refreshes and deploys a stack. If Kubernetes is down, it first does both for the machines alone, which starts them or
- * reports that etcd is lost. The same steps renew a stored kubeconfig that Kubernetes no longer accepts.
+ * Refreshes and deploys a stack. If Kubernetes is down, it first refreshes only the machines and deploys, which starts
+ * them or reports that etcd is lost. The same steps renew a stored kubeconfig that Kubernetes no longer accepts.
  */
 export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
   stack.caller.isRefreshed = true;

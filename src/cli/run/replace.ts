@@ -42,7 +42,7 @@ export async function runReplace(request: ReplaceRequest, given: RunOptions): Pr
       if (options.stop.run.aborted || !(await options.confirmReplace(node, pending))) return undefined;
     }
   }
-  // A second question would come when the node is already empty.
+  // Pass `yes`, because a second confirmation prompt would come when the node's system disk is already empty.
   const command = orrery(`replace ${stack} ${node}`);
   return runRequest({ ...up, yes: true }, { ...options, command }, (run) => replaceNode(run, node));
 }
@@ -70,7 +70,10 @@ export async function replaceNode(run: StackRun, node: string): Promise<void> {
   await reportResult(run, stack);
 }
 
-/** `up` only warns about a node that is not ready, because its machine can be off on purpose. */
+/**
+ * Fails unless the replaced node is ready. `up` only warns about such a node, because its machine can be off on
+ * purpose.
+ */
 function requireReady({ stack, outcome: { summary } }: StackRun, node: string): void {
   if (summary?.kind !== "cluster") return;
   const { state = "unknown" } = summary.nodes.find(({ name }) => name === node) ?? {};

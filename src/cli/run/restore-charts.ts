@@ -45,7 +45,7 @@ function resourcesOf({ plan }: StackRun, { addon, cluster }: ChartFinding): stri
   return ["", "-helmrelease", "-ocirepository", "-clusterprofile"].map((kind) => `${own}-${addon.name}${kind}`);
 }
 
-/** Returns the errors. */
+/** Restores the drifted objects, and returns the errors. */
 async function restore({ outcome, stopped }: StackRun, findings: readonly ChartFinding[]): Promise<string[]> {
   const errors: string[] = [];
   for (const { object, text } of findings) {

@@ -96,7 +96,7 @@ export async function runRequest(
   });
 }
 
-/** Gives each warning to the stack of its file, or else to the first one. */
+/** Adds each warning about a misspelled key to the stack whose file has the key, or else to the first stack. */
 function warnOfMisspelledKeys(project: string, stacks: StackOutcome[]): void {
   for (const problem of misspelledKeys(project, projectSettings(project).name)) {
     const own = stacks.find(({ stack }) => stackFileName(stack) === problem.file);

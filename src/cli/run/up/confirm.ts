@@ -1,4 +1,4 @@
-/** The question of `up`, between the plan of a stack and its deployment. */
+/** The confirmation prompt of `up`, which comes between a stack's plan and its deployment. */
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { Effect } from "../../../model/effects.ts";
 import { observe } from "../../../model/observation.ts";
@@ -78,7 +78,10 @@ function planOf({ stack, outcome, changes, tracker, announcedInGit }: StackRun, 
   };
 }
 
-/** The words for a reboot can change once `shared` is deployed. */
+/**
+ * Returns keys that identify what the user has confirmed. They use the node instead of the text where possible, because
+ * the wording of a reboot can change once `shared` is deployed.
+ */
 function keysOf({ stack, consequences }: StackPlan): string[] {
   return consequences.map(
     ({ kind, node, text }) => `${stack} ${kind} ${kind.endsWith("-loss") ? text : (node ?? text)}`,

@@ -1,4 +1,4 @@
-/** A refusal for open decisions must list all of them, including those that only the hosts or the program know. */
+/** Collects all open decisions, so that a refusal also lists those that only the hosts or a preview reveal. */
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import type { Deployed } from "../../../model/facts.ts";

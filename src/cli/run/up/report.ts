@@ -35,7 +35,7 @@ async function reportCluster(run: StackRun, stack: EngineStack): Promise<void> {
   if (!request.push) await reportOutdatedFiles(run);
 }
 
-/** `recover` calls it too, and leaves out the steps before it. */
+/** Runs the features' last steps of `up`. `recover` calls this too, without the steps before it. */
 export async function reportFeatures(run: StackRun, stack: EngineStack): Promise<void> {
   for (const part of statusOfFeatures()) await part.finishUp?.(run, stack);
 }
