@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ProgramOptions } from "./options.ts";
 
-/** A call of `Cluster`. It is empty for one of `program`. */
+/** The name and arguments of a `new Cluster` call. Both are absent for a call of `program`. */
 export interface ClusterCall {
   name?: string;
   args?: object;

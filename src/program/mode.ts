@@ -18,7 +18,7 @@ export interface RecoveryRun {
   awaitsEtcd?: boolean;
   /** Time in ISO 8601 whose data lost items get. @default their latest backups */
   until?: string;
-  /** Whose backups they get if two clusters have written them. @default the run fails */
+  /** Selects which cluster's backups lost items get, if two clusters have written backups. @default the run fails */
   line?: "earlier" | "later";
 }
 

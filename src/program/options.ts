@@ -30,7 +30,7 @@ export interface SiteOptions {
   compose?: Compose;
 }
 
-/** What the command that starts the program does around it. It is empty under the Pulumi CLI. */
+/** What the command that starts the program does before and after it. All fields are unset under the Pulumi CLI. */
 export interface Caller {
   /**
    * Whether the stack `shared` is deployed first, so that a preview must use its file instead of its outputs. @default

@@ -28,8 +28,9 @@ export function registerReleases(releases: SharedConfig["releases"]): void {
 }
 
 /**
- * Registers a resource with a revision of each output, which rises while the output differs from the stored one.
- * The values themselves would not do: a failed `up` stores the inputs of a resource, but not the outputs of the stack.
+ * Registers a resource with a revision number for each output, which increases while the output differs from the stored
+ * one. The values themselves wouldn't work as inputs, because a failed `up` stores a resource's inputs, but not the
+ * stack's outputs.
  * @param next the outputs of this run, with undefined for absent ones; none of them secret
  * @param stored those of the last successful `up`
  */
@@ -41,7 +42,7 @@ export function registerOutputChanges(state: State, next: Outputs, stored: Value
   new Recorded(types.outputs, "outputs", revisions, revisions);
 }
 
-/** Awaits the value, so that the resource gets no dependencies. */
+/** Returns the next revision of an output. It awaits the value, so that the resource gets no dependencies. */
 async function revisionOf(next: unknown, stored: unknown, last: number): Promise<number | string> {
   const seen = await observe(() => knownValue(pulumi.output({ next })));
   // An unknown value can turn out to be the same, which a saved plan must accept too.
@@ -49,7 +50,7 @@ async function revisionOf(next: unknown, stored: unknown, last: number): Promise
   return isSame(seen.value.next, revealed(stored)) ? last : last + 1;
 }
 
-/** The state has no properties that are undefined or null. */
+/** Compares values, and treats undefined and null as absent, because the state stores neither. */
 function isSame(next: unknown, stored: unknown): boolean {
   if (Array.isArray(next) && Array.isArray(stored))
     return next.length === stored.length && next.every((item, index) => isSame(item, stored[index]));

@@ -82,7 +82,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     // Build the resources.
     const ofFeatures = destroying ? {} : await inTurn((feature) => feature.sharedOutputs?.(state, files));
     const serial = new StateSerial(state, guard.apiContext.deployed);
-    // An older copy must not overtake the current state while the bucket cannot tell them apart.
+    // Keep the serial if the state couldn't be compared with the copy in the bucket, so that an older state can't
+    // overtake the current one.
     const isUncompared = caller.isUncompared || begun.isUncompared;
     const keepsSerial = destroying || isImport || isUncompared || engineCommand().verb === "refresh";
     const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());

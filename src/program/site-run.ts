@@ -102,7 +102,7 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
   const run = commandRun.getStore();
   // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
   const work = process.env.ORRERY_LAB_WORK;
-  // The copy lacks the patches that only the arguments of `Cluster` name.
+  // The working copy lacks the patch files that only the arguments of `Cluster` name, so read the site itself.
   const source = own?.cluster === undefined ? undefined : (run?.project ?? folder);
   // `recover` sets both when it runs a user's own program.
   const copies = process.env.ORRERY_FILE_COPIES;

@@ -52,7 +52,10 @@ export async function withStackFiles(
   }
 }
 
-/** The command has planned with the arguments that it has read, for example the files that it pushes. */
+/**
+ * Fails if `Cluster` gets different arguments than the command read earlier. The command has already planned with
+ * those, for example to render the files that it pushes.
+ */
 function requireSameArguments(stack: string, given: unknown): void {
   const run = commandRun.getStore();
   const read = run && programClusters(run.project).get(stack);

@@ -28,7 +28,7 @@ export function chartsToRecord(plan: ChartsPlan, deployed: Deployed): Charts {
   for (const addon of plan.addons) {
     const { name, namespace, delivery, fromGit } = addon;
     const [record, chart] = [stored.addons[name], deployed.chartOf?.(name)];
-    // The record of a dropped resource stays until the state has that again.
+    // If a refresh has dropped the chart's resource, keep its record until the state has the resource again.
     if (!addon.chart || (chart?.isDropped && !fromGit)) continue;
     const isNew = !chart && finished({ addon: name }) === undefined;
     const fixed = fixedValues(addon, record, chart, () => isNew || gitStateOf(name) === "unchanged");

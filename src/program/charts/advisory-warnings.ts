@@ -58,7 +58,7 @@ export function knownLeaks(plan: ChartsPlan): { id: string; risk: string; fix: s
 }
 
 function plannedFaults(plan: ChartsPlan, known: readonly Advisory[]): Fault[] {
-  // A version that is held already has a warning, and its successor is on its way.
+  // Skip held versions: they already have a warning, and the newer version is only waiting for its turn.
   const charts = plannedCharts(plan).filter(({ source }) => source !== "held");
   return faultsIn(charts, plannedImages(plan), known);
 }
@@ -121,7 +121,9 @@ function chartFaults(planned: PlannedChart, known: readonly Advisory[]): Fault[]
   ];
 }
 
-/** Names what must come first, if `up` would not accept the line alone. */
+/**
+ * Returns the edit that fixes a vulnerability, or the step that must come first if `up` would refuse that edit alone.
+ */
 function chartHint(planned: PlannedChart, fix: string): string {
   const { addon, chart, kubernetes, source, clusterPath } = planned;
   const entry = entryOf(versionGroup(addon)[0] ?? addon) ?? {};

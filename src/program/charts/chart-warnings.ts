@@ -46,7 +46,10 @@ export function untestedWarnings(charts: readonly PlannedChart[], stored?: Versi
   });
 }
 
-/** Only the command knows whether all clusters of the release can take the next step of an upgrade path. */
+/**
+ * Returns how to get the tested version. With an upgrade path, only `outdated` knows whether all clusters of the
+ * release can take the next step.
+ */
 function wayToUsual({ addon, source, clusterPath, releasePath, defaults }: PlannedChart): string {
   if (source === "cluster") return `remove ${clusterPath}.version`;
   return hasUpgradeRule(addon) && defaults === newestDefaults

@@ -23,7 +23,7 @@ export function earlierImagesIn(config: ClusterConfig, versionOf: VersionOf, obj
       .map(valuesIn)
       .find((each) => valueAt(each, ["server"]));
     const isEarlier: Record<EarlierImage, boolean | undefined> = {
-      // The server decides first, because it must not be downgraded.
+      // Check the OpenBAO server first, because it must not be downgraded.
       openbao:
         lacksPatch(values, versionOf({ addon: "openbao", cluster }), ownValues(config, cluster)) ??
         hasEarlierTag("openbao", objectsOf("openbao-injector")) ??

@@ -47,13 +47,13 @@ export interface PlannedChart extends ChartId {
   values: Values;
   releaseName: string;
   source: SelectedVersion["source"];
-  /** Those of its cluster. */
+  /** The defaults of the chart's cluster. */
   defaults: Defaults;
   /** Whether another release can select another version. */
   followsRelease: boolean;
   /** Whether Orrery or the add-on's file has not been tested with the version. */
   isUntested: boolean;
-  /** The version without a named one. */
+  /** The version that the chart gets if no stack file names one. */
   usual: string;
   /** The version in the newest defaults. */
   newest: string;
@@ -62,7 +62,7 @@ export interface PlannedChart extends ChartId {
   /** Path of its version below `orrery:shared`. */
   releasePath: string;
   allowFrom: string[];
-  /** Version of its cluster. */
+  /** Kubernetes version of the chart's cluster. */
   kubernetes: string;
   /** Why the version does not work in its cluster, unless the stack file allows it. */
   breaks: BreakingVersions[];
@@ -178,7 +178,7 @@ function chartsAt(
   });
 }
 
-/** Returns the first of the charts that have one version, in each cluster. */
+/** Returns one chart from each group of charts that share a version, for each cluster. */
 export function oneOfEachGroup<T extends ChartId>(charts: readonly T[]): T[] {
   const groups = Map.groupBy(charts, ({ addon, cluster }) => `${cluster} ${versionGroup(addon)}`);
   return [...groups.values()].flatMap((group) => group.slice(0, 1));

@@ -1,4 +1,4 @@
-/** Lists the images of Orrery's own choice that a plan contains. Pure functions. */
+/** Lists the images in a plan whose tags Orrery selects itself, instead of a chart. Pure functions. */
 
 import type { AddonPlan } from "../../addons/addon.ts";
 import { openbaoOfChart, openbaoPatchOfChart } from "../../addons/versions/earlier-versions.compat.ts";

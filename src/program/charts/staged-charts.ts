@@ -33,7 +33,7 @@ export interface StagedCharts {
 }
 
 /**
- * Returns the changes that obey `after`.
+ * Returns the chart changes that must wait for the staging cluster in `after`.
  * @param before versions that the plan is compared with
  */
 export function stagedChanges(
@@ -187,7 +187,10 @@ function staged(
   return { heldCharts: Object.fromEntries(held.map((change) => [chartKey(change), change.from])), warnings };
 }
 
-/** Prefers the cluster's own setting, because the other cluster of the release may be unable to go back. */
+/**
+ * Returns how to pin the current version. It prefers the cluster's own setting, because the other cluster with the same
+ * release may be unable to downgrade.
+ */
 function holdHint({ from, clusterPath, releasePath }: ChangedChart): string {
   const setting = clusterPath ? `${clusterPath}.version` : `${releasePath} in ${stackFileName(sharedStack)}`;
   return `to hold it back, set ${setting} to ${from}`;

@@ -1,4 +1,7 @@
-/** The run in which `recover` installs the lost nodes for a snapshot of etcd. It excludes all that needs Kubernetes. */
+/**
+ * Arguments and outputs for the run in which `recover` reinstalls the lost nodes before it restores an etcd snapshot.
+ * That run excludes everything that needs Kubernetes.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import type { PlatformAddonsArgs } from "../../../components/platform-addons/args.ts";
 import type { TalosCluster } from "../../../components/talos-cluster.ts";

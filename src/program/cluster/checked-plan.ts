@@ -16,7 +16,7 @@ export interface CheckedPlan extends ClusterPlan, ClusterRun {
   published: SharedFacts;
   canaries?: PlannedCanaries;
   releases?: ReadonlyMap<string, ReleaseOptions>;
-  /** Whether a release waits that changes nothing on the canaries. @default false */
+  /** Whether the upgrade is paused although the new release changes nothing on the canaries. @default false */
   isReleasePaused?: true;
   /** The check that needs the result of `compose`; undefined if all checks have passed. */
   checkComposed: ComposedCheck | undefined;

@@ -14,9 +14,9 @@ interface CiliumOrder {
 }
 
 /**
- * Decides whether the nodes wait for Cilium, or Cilium for the nodes.
- * Cilium may need an upgrade before Kubernetes, which changes with the first configuration of a node. The run that
- * empties a node has a target, and the engine cannot reverse dependencies of other resources.
+ * Decides whether the nodes wait for Cilium, or Cilium for the nodes. Cilium may need an upgrade before Kubernetes,
+ * whose version changes as soon as the first node gets its configuration. The run that empties a node keeps the stored
+ * order, because it uses `--target`, and the engine can't reverse the dependencies of untargeted resources.
  */
 export function ciliumOrder({ addons, deployed, facts, mode }: CheckedPlan): CiliumOrder {
   const isNetworkFirst =

@@ -24,16 +24,17 @@ import { StateSerial } from "../state-serial.ts";
 const previewSeconds = 4;
 
 /**
- * A run only raises the serial once the cluster has shown that it has no higher one, so an older copy cannot overtake the
- * current state while Kubernetes is down. Such a run asks again before the add-ons, before it stops a node, and before
- * the deletions.
+ * Compares the state's serial with the one in the cluster, and raises both. A run only raises the serial once the
+ * cluster has shown that it has no higher one, so an older copy can't overtake the current state while Kubernetes is
+ * down. If the cluster hasn't answered, the run asks again before the add-ons, before it stops a node, and before the
+ * deletions.
  */
 export class DeploymentRecord {
   private readonly stack: string;
   private readonly state: State;
   private readonly isPreview = pulumi.runtime.isDryRun();
   private readonly isRefresh = engineCommand().verb === "refresh";
-  /** Whether the run leaves both records alone. */
+  /** Whether the run leaves the serial unchanged, both in the state and in the cluster. */
   private isPassive: boolean;
   private access: SerialAccess = { kubeconfig: undefined };
   private serial?: StateSerial;
@@ -48,7 +49,7 @@ export class DeploymentRecord {
     this.isPassive = isPassive;
   }
 
-  /** The guard. A destroy and a refresh record nothing afterwards. */
+  /** Refuses an older copy of the state. A destroy and a refresh record nothing afterwards. */
   async check(deployed: Deployed, isDestroy: boolean): Promise<Finding[]> {
     this.isConfirmed = !deployed.talosconfig;
     const asks = !this.isConfirmed && !this.isPassive;

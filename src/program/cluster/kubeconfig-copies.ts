@@ -15,7 +15,7 @@ import { commandRun } from "../command-run.ts";
 
 const kubeconfigs = new Set<string>();
 
-/** The start of a process is only known roughly. */
+/** Tolerance for the start time of a process, which is only known roughly. */
 const clockErrorMs = 5000;
 
 /**

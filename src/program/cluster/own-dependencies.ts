@@ -15,7 +15,7 @@ export class OwnDependencies {
   private readonly plan: CheckedPlan;
   private readonly added = new Set<pulumi.Resource>();
   private readonly order: pulumi.Resource[] = [];
-  /** How many of these the components have constructed. */
+  /** How many of the resources in `order` the four components have constructed. */
   private ofComponents = 0;
   private hasDependencies = false;
 

@@ -10,8 +10,8 @@ import { readRemaining } from "../read/pending-settings.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**
- * Warns about settings that are deployed, but not in effect.
- * Must be called after the nodes have changed. That step has already reported the VMs with pending changes.
+ * Warns about settings that are deployed, but not in effect. Must be called after `NodeLifecycle.settle`, which has
+ * already reported the VMs with pending changes.
  */
 export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): Promise<void> {
   if (pulumi.runtime.isDryRun() || isMocked() || plan.caller.reportsRemaining) return;
@@ -27,7 +27,7 @@ export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): P
     state: plan.deployed,
     configurationOf,
   });
-  // That step also reports a cluster that does not answer, or does not exist yet.
+  // `settle` also reports a cluster that doesn't answer, or doesn't exist yet.
   if (isSilent(remaining, cluster.nodes.length)) return;
   for (const each of remaining) hookLog("warn")(describeRemaining(each));
 }

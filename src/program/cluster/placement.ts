@@ -48,7 +48,7 @@ export async function placementOf(
       parent,
       providers: { ...providers },
       aliases: earlierUrns(type, name),
-      // The machine configurations, which the guards read, name the installers.
+      // Images aren't held back, because the guards read the machine configurations, which need the installers.
       ...(type === types.talosImage ? {} : { transformations: [hold] }),
       // The deletion guard protects the cluster. If every resource were protected, no node or add-on could be removed.
       ...(own?.protect ? { protect: false } : {}),

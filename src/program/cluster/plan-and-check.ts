@@ -176,7 +176,10 @@ interface Target {
   confirmed?: Confirmed;
 }
 
-/** Without its command line, a destroy arrives here too. It continues after a refusal, which reveals it. */
+/**
+ * Determines the kind of the run and its versions. If Pulumi's command line is unknown, a destroy arrives here too. It
+ * shows itself by continuing after a refusal.
+ */
 async function targetOf(
   stack: string,
   files: StackFiles,

@@ -37,7 +37,10 @@ export class Protection {
     return `${this.stack} is protected and was not destroyed; to destroy it, set \`protect: false\` in ${places} first`;
   }
 
-  /** @throws pulumi.RunError if this run is known to be a destroy. The deletion guard refuses the others */
+  /**
+   * Records that a component has the option `protect`.
+   * @throws pulumi.RunError if this run is known to be a destroy. The deletion guard refuses the others
+   */
   addComponent(kind: string): void {
     this.places.push(`the options of ${kind}`);
     this.isOfComponent = true;
@@ -45,7 +48,7 @@ export class Protection {
     this.warnIfIgnored();
   }
 
-  /** Otherwise, a user who tries `protect` in the lab concludes that it does not work. */
+  /** Warns that the lab ignores `protect`. Otherwise, a user who tries it there would conclude that it doesn't work. */
   private warnIfIgnored(): void {
     const { mode, caller } = this.options;
     if (mode.kind !== "destroy" || !caller.unprotected || this.places.length === 0 || this.hasWarned) return;
@@ -53,7 +56,10 @@ export class Protection {
     void pulumi.log.warn(`the lab ignores \`protect\` in ${this.places[0]}; on real hosts, it refuses this destroy`);
   }
 
-  /** Returns outputs for the deletion guard. Commands that do not run the program learn of a component's option there. */
+  /**
+   * Returns outputs for the deletion guard, from which commands that don't run the program learn that a component has
+   * `protect`.
+   */
   recordAfter(state: State): Outputs {
     const stored = Object.values(state).find(({ type }) => type === types.deletionGuard)?.outputs;
     // The option alone changes no resource, so `orrery up` would end after its preview.

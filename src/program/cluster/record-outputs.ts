@@ -45,7 +45,10 @@ export function recordOutputs(plan: CheckedPlan): RecordOutputs<pulumi.Output<st
   };
 }
 
-/** The engine reports no change for the outputs of a component, so `orrery up` would end after its preview. */
+/**
+ * Reports changed records. The engine reports no change for a component's outputs, so `orrery up` would otherwise end
+ * after its preview.
+ */
 function reportNew(next: Record<string, object>, stored: Record<string, object> = {}): void {
   if (Object.entries(next).some(([key, record]) => !isDeepStrictEqual(record, stored[key])))
     sendReport({ kind: "outdated-records" });

@@ -1,3 +1,4 @@
+/** Lists the outputs of a cluster's stack, and selects those that later runs and commands read from the state. */
 import * as pulumi from "@pulumi/pulumi";
 import type { Outputs } from "../options.ts";
 
@@ -38,7 +39,10 @@ export function recordOf(outputs: Outputs): Outputs {
   return Object.fromEntries(known.map(([name, value]) => [name, secret.includes(name) ? pulumi.secret(value) : value]));
 }
 
-/** Outputs that report no change as deployed: credentials, the findings of a preview, and text for the user to apply. */
+/**
+ * Outputs that stay current in a partial run, because they don't claim that a change is deployed: credentials, the
+ * findings of a preview, and text for the user to apply.
+ */
 const current = [
   "kubeconfig",
   "talosconfig",

@@ -16,9 +16,9 @@ export function areAddonsFirst({ cilium, netboot }: ForNodes): boolean {
 }
 
 /**
- * Returns what the add-ons wait for. While Kubernetes is down, that includes the repair of the nodes. A changed add-on
- * would fail at once, and end the run before it has repaired them or has prepared them for a snapshot. A cluster that
- * was down must also accept the state first.
+ * Returns what the add-ons wait for. While Kubernetes is down, they also wait for the repair of the nodes. Otherwise, a
+ * changed add-on would fail at once, and end the run before it has repaired the nodes or prepared them for an etcd
+ * snapshot. A cluster that was down must also first confirm that the state isn't an older copy.
  * @param forNodes what the nodes wait for themselves
  */
 export function beforeAddons(

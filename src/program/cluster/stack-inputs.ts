@@ -38,7 +38,7 @@ export async function readStackInputs(
   const { afterShared, afterRefresh, correctsState } = caller;
   enforceFindings("misread-vms", refusals(misreadProblem(stack, deployed, files.shared.proxmox)), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
-  // A deployed cluster has found that stack before, and reading a state takes time.
+  // Skip the check for a deployed cluster, which has found `shared` before, because reading a state takes time.
   if (!afterShared && deployed.nodes.size === 0) await requireSharedStack();
   const reference = sharedReference();
   const [outputs, listed] = await Promise.all([

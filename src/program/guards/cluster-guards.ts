@@ -131,7 +131,8 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
     // A refused update must not reach the last guards.
     if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
     await verdicts.ask(name, () => findingsOf(name, context, releases));
-    // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
+    // Stop after a refusal by one of these two guards, because the others would query the wrong cluster, or a stopped
+    // one.
     if (name === "state" || name === "conditions")
       await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
   }
@@ -156,7 +157,10 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
   );
 }
 
-/** The findings of the nodes say more about a state than its serial. */
+/**
+ * Checks that the state matches the running cluster. Findings from the nodes take precedence, because they say more
+ * than the serial.
+ */
 async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Promise<Finding[]> {
   const [ofNodes, ofSerial] = await Promise.all([
     checkState(plan, deployed, guests),
@@ -165,7 +169,7 @@ async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Pro
   return ofNodes.length > 0 ? ofNodes : ofSerial;
 }
 
-/** A repair does not wait for the decisions. */
+/** Refuses a run with open decisions. A repair only warns, because it must not wait for them. */
 async function checkDecisions(context: GuardContext): Promise<Finding[]> {
   const { stack, plan, run } = context;
   const unknowns: Finding[] = [];
@@ -197,7 +201,10 @@ async function checkSecureBoot({ stack, plan, confirmed, canaries }: GuardContex
   return settingsRefusal(stack, problems);
 }
 
-/** Before etcd is restored, no add-on changes. The run after the restore can ask the cluster. */
+/**
+ * Checks the objects that users' resources refer to. The run before an etcd restore skips this, because it changes no
+ * add-on, and the run after the restore can ask the cluster.
+ */
 async function checkReferences({ plan, deployed, run }: GuardContext): Promise<Finding[]> {
   if (awaitsEtcd(run.mode)) return [];
   const options = { isRecovery: run.mode.kind === "recover", readChart: chartReader(run.folder) };
@@ -224,7 +231,7 @@ async function checkDisks({ run, plan, deployed, owned }: GuardContext): Promise
   ];
 }
 
-/** Later checks read the result from `leftovers`. */
+/** Finds the VMs that an interrupted `up` has left, and stores them in `run.leftovers` for later checks. */
 async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: GuardContext): Promise<Finding[]> {
   const start = isPreview ? undefined : (vm: UnfinishedVm) => run.leftovers.start(vm);
   const { findings, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
@@ -260,12 +267,15 @@ async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckCon
     warn(warning);
 }
 
-/** The warnings of an update are shown at its end, which is too late for these. */
+/**
+ * Announces irreversible upgrades and required preparations. An update logs them as info, because its warnings only
+ * appear at its end, which is too late.
+ */
 function announceSteps({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
   const log = isPreview ? warn : hookLog("info");
   for (const { kind, text } of announcedSteps(plan, versionsInState(confirmed ?? deployed), canaries)) {
     log(text, isPreview ? { effects: [kind] } : undefined);
-    // Some of these have a step for afterwards.
+    // Repeat the note as a warning, because some preparations include a step for after the upgrade.
     if (!isPreview && kind === "preparation") warn(text);
   }
 }

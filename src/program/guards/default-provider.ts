@@ -18,7 +18,8 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
   if (["kubeconfig", "context", "cluster", "renderYamlToDirectory"].some((key) => config.get(key))) return whenChecked;
   let hasWarned = false;
   const check = async ({ resource, type, name }: pulumi.ResourceTransformationArgs): Promise<void> => {
-    // The constructor selects the provider after all transformations, which is before this returns.
+    // The resource's constructor selects the provider after all transformations, so the provider is known after this
+    // `await`.
     const state: State = await (isMocked() ? {} : readOwnState());
     if (resource.getProvider(type)) return;
     const problem = `${type.split(":").at(-1)} ${name} has no provider, so it goes to the current context of your kubeconfig, which can be another cluster; pass \`provider: platform.kubernetes\`, where \`platform\` is your PlatformAddons or Cluster, or set \`kubernetes:context\` in the stack's configuration`;
@@ -37,7 +38,7 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
     const checked = check(args);
     checks.push(checked);
     const dependsOn = checked.then(() => opts.dependsOn ?? []);
-    // The SDK only awaits it when the object is no longer held.
+    // The SDK only awaits `dependsOn` once the resource is no longer held back.
     awaitedLater(dependsOn);
     return { props, opts: { ...opts, dependsOn: dependsOn as pulumi.ResourceOptions["dependsOn"] } };
   });

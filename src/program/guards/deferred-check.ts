@@ -1,4 +1,7 @@
-/** Repeats a check during `up`, if the cluster has not answered before. That run can be the one that repairs it. */
+/**
+ * Repeats a check later in `up` if the cluster didn't answer at the start, because this run may be the one that repairs
+ * it.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { requireCredential } from "../../model/credentials.ts";

@@ -46,9 +46,12 @@ export interface Checks {
   newFootprints?(plan: ClusterPlan, deployed: Pick<Deployed, "resources">): Footprint[];
   /** Returns the add-ons of other clusters before and after the run, to which users' objects may refer. */
   platformChanges?(plan: PlatformPlan, deployed: Deployed, inGit?: InGit): PlatformChange[];
-  /** Its checks of changes whose harm depends on the running cluster, by what they read. */
+  /**
+   * The feature's checks for changes whose harm depends on the running cluster, keyed by a description of what they
+   * read.
+   */
   hazards?: Record<string, HazardCheck>;
-  /** Those of them that also run before files are written to Git. */
+  /** The hazard checks that also run before files are written to Git. */
   renderedHazards?: Record<string, HazardCheck>;
   /** Returns its warnings for `preview`, `up` and `validate`, which follow those of the core. */
   warnings?(plan: ClusterPlan, found: Found): (string | Warning)[];

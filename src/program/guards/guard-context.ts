@@ -42,5 +42,5 @@ export type GuardContext = Omit<CheckContext, "warn">;
  */
 export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
 
-/** The guards of a feature, by their names. The findings of one that has the name of another guard join its verdict. */
+/** A feature's guards, by name. If the core or another feature uses the same name, their findings form one verdict. */
 export type PlanGuards = Partial<Record<GuardName<"plan">, (context: GuardContext) => Finding[] | Promise<Finding[]>>>;

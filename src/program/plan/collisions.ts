@@ -147,13 +147,17 @@ function routerProblems({ config, plan }: Side, other: Side): Problem[] {
   return problems;
 }
 
-/** Two ranges can overlap if both stay inside their clusters. */
+/**
+ * Returns the overlaps between the ranges of two clusters. Two ranges may overlap if neither is routed outside its
+ * cluster.
+ */
 function rangeProblems(own: Side, other: Side, { shared, newStack }: Site): Problem[] {
   const rangesIn = sharesSubnet(own.plan, other.plan) ? (side: Side) => addressesIn(side, shared) : rangesOf;
   const comparedIn = (side: Side) => {
     const internal = internalRanges(side.stack, side.config, shared);
     const ranges = rangesIn(side).map((each) => ({ ...each, isInternal: internal.some((key) => key === each.key) }));
-    // A running cluster cannot change these. Most imported ones have Talos' Service range, which covers the IDs 96 to 111.
+    // A running cluster can't change these ranges. Most imported clusters have Talos' default Service range, which
+    // covers the derived ranges of the cluster IDs 96 to 111.
     const isExempt = hasOtherCni(side.config) && side.stack !== newStack;
     return isExempt ? ranges.filter(({ isInternal }) => !isInternal) : ranges;
   };

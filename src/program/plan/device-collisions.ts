@@ -97,7 +97,10 @@ export function additionalRangeProblems(own: Side, site: Site): Problem[] {
   });
 }
 
-/** A mapping can contain several devices of a host, and two mappings can contain the same device. */
+/**
+ * Returns the passthrough devices that two stacks compete for. A mapping can contain several devices of a host, and two
+ * mappings can contain the same device.
+ */
 function passedThroughProblems(own: Side, other: Side, site: Site): Problem[] {
   const theirs = usesOf(other, site);
   const mine = usesOf(own, site);

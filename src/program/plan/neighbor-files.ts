@@ -1,4 +1,7 @@
-/** Decides which settings stand in for the invalid stack file of a neighbor, for the commands and for the program. */
+/**
+ * Decides which settings to use for a neighbor (another cluster of the site) whose stack file is invalid. Both the
+ * commands and the program use it.
+ */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { checkFile, sharedFile } from "../../config/check-file.ts";
@@ -14,7 +17,10 @@ interface FileFolders {
   work: string;
 }
 
-/** `rescue` also runs the program of the cluster, so a conflict with a neighbor still stops it. */
+/**
+ * Why a command reads the files. `rescue` also runs the cluster's program, so a conflict with a neighbor still stops
+ * it.
+ */
 export type Purpose = "read" | "rescue";
 
 type CheckedFiles = ReturnType<typeof checkStackFiles> & {
@@ -53,7 +59,8 @@ export function checkOwnFiles(
   const isNeeded = (neighbor: Versions) => stacks.some((stack) => needsFile(clusters[stack], neighbor));
   if (purpose === "rescue" && versions.some(isNeeded)) return { ...checked, ignored: [] };
   for (const neighbor of versions) {
-    // `shared` deletes the images that no cluster needs. It asks the state of a cluster that it has no settings of.
+    // `shared` deletes the images that no cluster needs. Leave the neighbor out, so that `shared` reads its state
+    // instead of outdated settings.
     const isDeployingShared = purpose === "rescue" && stacks.includes(sharedStack);
     const config = isDeployingShared ? undefined : settingsFor(purpose, neighbor);
     if (config) clusters[neighbor.stack] = config;
@@ -70,7 +77,10 @@ interface Versions {
   validPart?: ClusterConfig;
 }
 
-/** A rescue also deploys the pending edits of its cluster, so it compares them with the neighbor's current settings. */
+/**
+ * Selects the version of a neighbor's settings. A rescue also deploys its cluster's pending edits, so it compares them
+ * with the neighbor's current settings.
+ */
 function settingsFor(purpose: Purpose, neighbor: Versions): ClusterConfig | undefined {
   return purpose === "read" || isCurrent(neighbor) ? neighbor.copy : (neighbor.validPart ?? neighbor.copy);
 }
@@ -91,7 +101,10 @@ function isCurrent({ copy, validPart }: Versions): boolean {
   return Boolean(copy && validPart && keys.every((key) => isDeepStrictEqual(copy[key], validPart[key])));
 }
 
-/** Tinkerbell boots the machines of other stacks, and the templates of downstream clusters depend on those of the others. */
+/**
+ * Returns whether a cluster can't be planned without the neighbor's file. Tinkerbell boots the machines of other
+ * stacks, and the VM templates of downstream clusters depend on those of other stacks.
+ */
 function needsFile(own: ClusterConfig | undefined, neighbor: Versions): boolean {
   return own?.addons.tinkerbell ? !isCurrent(neighbor) : Boolean(own?.downstream && !neighbor.copy);
 }

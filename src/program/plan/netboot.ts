@@ -114,7 +114,10 @@ function machineRefusals({ facts }: Cluster, node: NodePlan): Refusal[] {
   ];
 }
 
-/** Add-ons are installed once the control planes run, and their pods need a node. */
+/**
+ * Checks a machine that boots from its own cluster's Tinkerbell. Add-ons are only installed once the control plane
+ * runs, and Tinkerbell's pods need a node.
+ */
 function ownRefusals({ facts }: Cluster, node: NodePlan): Refusal[] {
   const onAll = podsOnControlPlanes(facts.podsOnControlPlanes, facts.nodes);
   const first = facts.nodes.filter(

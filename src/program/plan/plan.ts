@@ -85,7 +85,10 @@ export function readSite(
   throw new ConfigError([...problems, ...later, ...missing]);
 }
 
-/** Returns whether another value was already reported in the same place. Its default only serves to find more problems. */
+/**
+ * Returns whether a problem is at or below a path that was already reported. The invalid value there was replaced with
+ * its default only to find more problems.
+ */
 function isBelow({ file, path }: Problem, reported: readonly Problem[]): boolean {
   return reported.some(
     (other) =>
@@ -134,7 +137,10 @@ export function checkCluster(stack: string, site: Site, existing: Existing = {})
   }
 }
 
-/** A step continues after problems of earlier ones, so that one run reports all of them. */
+/**
+ * Runs the planning steps. Each step continues after the problems of earlier steps, so that one run reports all of
+ * them.
+ */
 function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const written = site.clusters[stack];
   const file = stackFileName(stack);

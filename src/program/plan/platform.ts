@@ -47,7 +47,10 @@ export function planPlatform(draft: Draft, facts: ClusterFacts): Partial<Cluster
   return { ...forPlan, addons };
 }
 
-/** Each feature gets the choice of those before it, and can repeat it with other settings. */
+/**
+ * Selects the add-ons. Each feature wraps the selection of the features before it, and can repeat it with other
+ * settings.
+ */
 function chooseAddons(draft: Draft, facts: ClusterFacts): Chosen {
   const { deployed, target } = draft.existing;
   const own = (config: ClusterConfig): Chosen => {

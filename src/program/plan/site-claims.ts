@@ -1,4 +1,7 @@
-/** Collects what the clusters of a stack file own outside themselves, without planning them. Pure functions. */
+/**
+ * Collects the external things that the clusters of a stack file manage, such as DNS records, without planning the
+ * clusters. Pure functions.
+ */
 
 import { dnsClaim, powerDnsSystem } from "../../addons/external-dns.ts";
 import { mergeAddons } from "../../addons/merge.ts";

@@ -42,7 +42,7 @@ export function recordsIn(outputs: RecordOutputs, finished: Record<string, unkno
   };
 }
 
-/** A command that has not decrypted the state gets no text. */
+/** Parses a secret output. It isn't a string if the command hasn't decrypted the state. */
 function parsed<T>(text: unknown): Record<string, T> {
   return typeof text === "string" ? JSON.parse(text) : {};
 }

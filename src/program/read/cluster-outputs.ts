@@ -11,7 +11,7 @@ export function clusterOutputsIn(state: State): Values {
   const recorded = outputsOf(types.deletionGuard);
   if ("nodes" in recorded) return recorded;
   const stack = outputsOf(types.stack);
-  // The stack of an own program can be older than its cluster, and use the same names.
+  // A user's own program can have had a stack before it had a cluster, with outputs of the same names.
   return Object.values(state).some(({ type }) => isOfFamily(type, "talos", "orrery") && type !== types.cluster)
     ? stack
     : {};

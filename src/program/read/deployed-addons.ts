@@ -57,7 +57,10 @@ function storedChart(
   return { delivery, values: Object.keys(values).length > 0 ? values : undefined, resource };
 }
 
-/** A refresh drops a Helm release without records, and a deleted object of an engine. The add-on's data is still there. */
+/**
+ * Returns the recorded chart of an add-on whose resource a refresh has dropped, although its data is still there. A
+ * refresh drops a Helm release whose records are gone, and a deleted object of Argo CD, Flux or Sveltos.
+ */
 function droppedChart({ addons, values }: AddonRecords, addon: string): DeployedChart | undefined {
   const { delivery } = addons[addon] ?? {};
   return delivery === undefined ? undefined : { delivery, values: values[addon], isDropped: true };

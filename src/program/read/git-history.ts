@@ -20,7 +20,7 @@ export class GitError extends Error {}
 
 export class GitHistory {
   readonly folder: string;
-  /** An instance describes one moment, so it runs each command once. */
+  /** Cached results. An instance describes the repository at one moment, so it runs each command only once. */
   private readonly results = new Map<string, unknown>();
 
   constructor(folder: string) {
@@ -64,7 +64,7 @@ export class GitHistory {
       this.git("log", "--walk-reflogs", "-1", "--format=%gn", "HEAD", "--"),
     ]);
     const [folder = "", gitFolder = "", shallow, branch] = answers.split("\n");
-    // Some systems report the last change as the time of creation, and the entries of `logs` do not change.
+    // Some systems report a folder's last change as its creation time. Use `logs`, whose entries don't change.
     const { ino, birthtimeMs } = statSync(join(gitFolder, "logs"), { throwIfNoEntry: false }) ?? statSync(gitFolder);
     const id = sha256(`${ino} ${birthtimeMs} ${user}`).slice(0, 16);
     return { folder, id, isShallow: shallow === "true", isDetached: branch === "HEAD" };

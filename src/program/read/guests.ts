@@ -67,7 +67,9 @@ export function withNodes(guests: readonly Guest[], claims: readonly VmClaim[], 
   });
 }
 
-/** The provider does not list the VMs of hosts that are offline. */
+/**
+ * Lists the guests of one group of hosts. It adds the deployed VMs on offline hosts, which the provider doesn't list.
+ */
 async function guestsOf({ provider }: ConnectedGroup, deployed: Guest[]): Promise<Guest[]> {
   try {
     const [{ vms }, { containers }] = await Promise.all([

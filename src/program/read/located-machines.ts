@@ -43,7 +43,10 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
     return kind === "running" || kind === "error" ? {} : { isReset: true };
   };
 
-  /** The hook of its configuration checks that the machine is this node. */
+  /**
+   * Returns whether a machine has left its maintenance address. Its configuration's hook later checks that it is this
+   * node.
+   */
   const hasArrived = async ({
     name,
     role,

@@ -15,8 +15,9 @@ function notDeployed(): pulumi.RunError {
 }
 
 /**
- * Must precede the reference, because the engine ends the run if that names an unknown stack. It leaves other errors to
- * the reference. @throws pulumi.RunError if the stack `shared` does not exist or is empty
+ * Must run before the stack reference is created, because the engine ends the run if a reference names an unknown
+ * stack. Other errors are left to the reference.
+ * @throws pulumi.RunError if the stack `shared` does not exist or is empty
  */
 export async function requireSharedStack(): Promise<void> {
   const state = isMocked() ? undefined : await observe(() => readStateOf(sharedStack));

@@ -29,7 +29,8 @@ export function clusterFirewall(config: SharedConfig, context: ApiContext, { suf
   // The former resources have this hook in the state.
   if (former) new pulumi.ResourceHook("firewall-accepts", () => {});
   const deployed = resources.deployed(name);
-  // They leave the state with the next change, so that a preview of an unchanged stack shows none.
+  // The former resources leave the state with the next change, so that the preview of an unchanged stack shows no
+  // changes.
   const isRetained = !deployed || (settings.isEnabled && JSON.stringify(deployed) === JSON.stringify(settings));
   const dependsOn = isRetained && !suffix ? retainFormerResources(context, { provider }) : [];
   if (settings.isEnabled || dependsOn.length > 0) resources.add(name, settings, { dependsOn });
@@ -51,7 +52,10 @@ export async function planFirewall(
   return isEnabling ? withDormantRules(all, await requests.dormantRules()) : all;
 }
 
-/** The filter of a guest drops all connections by default. The rules of hosts only refuse what they name. */
+/**
+ * Refuses to enable the firewall if that would activate the rules of other owners. A guest's firewall drops all
+ * connections by default, while a host's rules only refuse what they name.
+ */
 function withDormantRules(plan: ChangePlan, { guests, others, unknown }: DormantRules): ChangePlan {
   const enabling = "enabling the firewall of the data center";
   const enable = `run \`${needsRealCluster("pvesh set /cluster/firewall/options --enable 1 --policy_in ACCEPT")}\` on a host`;

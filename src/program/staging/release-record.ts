@@ -45,8 +45,9 @@ function comparable(record: Partial<ReleaseRecord>): unknown {
 }
 
 /**
- * Hosts and storages may have changed since the record. The stack `shared` keeps former images next to the newest one,
- * so this combines its locations with the recorded file name. A file ID looks like `local:import/talos.qcow2`.
+ * Returns the recorded image at its current locations, because hosts and storages may have changed since. The stack
+ * `shared` keeps former images next to the newest one, so this combines the newest image's locations with the recorded
+ * file name. A file ID looks like `local:import/talos.qcow2`.
  */
 function relocated(recorded: PublishedImage, newest: PublishedImage = recorded): PublishedImage {
   const [fileName = ""] = Object.values(recorded.fileIds).map((id) => id.split("/").at(-1));

@@ -97,8 +97,8 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
 }
 
 /**
- * Returns undefined if there is nothing to report. The program cannot tell that from the preview of a refresh.
- * It leaves out the error that has ended a preview early, which Pulumi prints beside it.
+ * Returns the summary, or undefined if there is nothing to report, because the program can't tell such a preview from
+ * that of a refresh. It leaves out the error that has ended a preview early, which Pulumi prints next to it.
  */
 function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
   const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(withShortDecisions(plan))];
@@ -111,7 +111,9 @@ function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
   return [isRefused(plan) ? refusedHeadline(plan, counts) : `${plan.stack}: ${result}`, ...lines].join("\n");
 }
 
-/** Pulumi prints the warning with the answers next to the summary. */
+/**
+ * Shortens the refusal for open decisions, because Pulumi prints the full warning with the answers next to the summary.
+ */
 function withShortDecisions(plan: Plan): Plan {
   const open = plan.verdicts?.find(({ guard }) => guard === "open-decisions")?.text;
   const shorten = (text: string): string => (text === open ? text.replace(/:\n.*/s, "; see the warning above") : text);

@@ -35,7 +35,7 @@ function ownWarnings(stack: Plan): string[] {
   return [...new Set(stack.warnings)].filter((text) => !isFinding(text, stack));
 }
 
-/** A warning can begin with its resource. */
+/** Returns whether a warning repeats a finding. It compares the end, because a warning can begin with its resource. */
 function isFinding(warning: string, stack: Plan): boolean {
   return [...labelsOf(stack).keys()].some((text) => warning.endsWith(text));
 }

@@ -14,7 +14,10 @@ import type { Change } from "./plan.ts";
 
 const keyOfUrn = (urn: string): string => keyOf({ type: fullTypeOf(urn), name: nameOf(urn) });
 
-/** Each deletion of these calls a hook, so the summary is also right with `--target` and `--refresh`. */
+/**
+ * Returns whether a resource is a node's VM or configuration. Deleting either always calls a hook, so the summary is
+ * also right with `--target` and `--refresh`.
+ */
 function isOfNode(urn: string): boolean {
   return (
     urn.includes(types.talosCluster) && [types.vm, types.configurationApply].some((type) => type === fullTypeOf(urn))

@@ -1,8 +1,7 @@
 /**
- * Compares the files of a stack in this checkout with the deployed ones.
- *
- * This guard is frozen, and gets no further rules. Git cannot show whether a deployed change was dropped on purpose, so each
- * rule for one history misjudges another. For a history that it refuses, `docs/ci.md#work-in-a-team` has the ways out.
+ * Compares the files of a stack in this Git checkout with the deployed files. This guard is frozen, and gets no further
+ * rules: Git can't show whether a deployed change was dropped on purpose, so each rule for one history misjudges
+ * another. If it refuses a history, `docs/ci.md#work-in-a-team` describes what the user can do.
  */
 import type { Checkout, DeployedContent, DeployedFiles, SiteCommit } from "../../../model/checkout.ts";
 import { GitError, GitHistory } from "../../read/git-history.ts";
@@ -25,7 +24,9 @@ interface SiteComparison extends Difference {
   needsRecord?: boolean;
 }
 
-/** Variables that identify a CI job. People also set `CI`, to disable the questions of tools. */
+/**
+ * Environment variables that identify a CI job. `CI` isn't among them, because people also set it to disable prompts.
+ */
 const jobVariables = ["GITHUB_ACTIONS", "GITLAB_CI", "JENKINS_URL"];
 
 const recentCommits = 20;
@@ -52,7 +53,8 @@ export async function compareSite(
       const own = git.once(`paths ${stack}`, () => ownPaths(stack, git.folder));
       return await compareFiles(git, head, own, stored ?? {}, isJob).catch(async (error: unknown) => {
         if (!(error instanceof GitError)) throw error;
-        // A partial clone lacks earlier versions. With the earlier record, its next comparison would fail too.
+        // A partial clone lacks earlier versions of the files. Start a new record, because the next comparison with the
+        // stored record would fail too.
         const { record } = await compareFiles(git, head, own, {}, isJob);
         return { record, doubt: `but Git cannot read earlier versions, ${unknown}: ${error.message}` };
       });
@@ -96,14 +98,15 @@ async function compareFiles(
   let difference: Difference = {};
   if (commit && !content) difference = await compareCommit(files, head, commit);
   else if (commit && content && lacking.length > 0) {
-    // A detached commit is an old one, or belongs to a runner that reuses its clone.
+    // A detached HEAD is either an old commit, or belongs to a CI runner that reuses its clone.
     const isOwn = inherited && (!clone.isDetached || head.id === commit.id);
     difference = isOwn
       ? await ownDifference(files, lacking, commit, content)
       : await reviewedDifference(files, lacking, commit, content);
   }
 
-  // The edits of a job, such as `pulumi config set`, never reach a commit that the next job could have.
+  // A CI job's edits, such as `pulumi config set`, are never committed, so the next job can't have them. Record only
+  // the committed files.
   const recorded = await recordFiles(isJob ? await files.at(head.id) : files, own, head.base);
   const line = await git.ids("--first-parent", head.id, "--");
   const next: DeployedContent = {
@@ -118,7 +121,10 @@ async function compareFiles(
   return { ...difference, record: { commit: { ...head, isDirty }, content: next }, needsRecord };
 }
 
-/** The clone that has deployed can replace its own changes, but not those of another clone or of the default branch. */
+/**
+ * Compares a checkout in the clone that last deployed. That clone may replace its own deployed changes, but not those
+ * of another clone or of the default branch.
+ */
 async function ownDifference(
   files: FileVersions,
   lacking: string[],
@@ -139,7 +145,10 @@ async function ownDifference(
   return { doubt: `and this checkout replaces the changes of ${lacking.join(", ")} that the same clone has deployed` };
 }
 
-/** A review can change what a trial has deployed. No commit then has the deployed values, and `git pull` cannot help. */
+/**
+ * Allows a checkout if the default branch has since changed the same parts of the files. A code review can change what
+ * was deployed from a branch as a trial. No commit then has the deployed values, and `git pull` can't help.
+ */
 async function reviewedDifference(
   files: FileVersions,
   lacking: string[],
@@ -161,7 +170,10 @@ async function reviewedDifference(
   return { doubt: `and the default branch replaces the deployed changes of ${lacking.join(", ")} with its own` };
 }
 
-/** Missing content only proves that a checkout is older if its history reaches back to the deployment. */
+/**
+ * Decides whether missing content proves that a checkout is older. It only does if the checkout's history reaches back
+ * to the deployment.
+ */
 async function otherDifference(files: FileVersions, lacking: string[], content: DeployedContent): Promise<Difference> {
   const { root, recent } = content;
   const ids = await files.git.ids(files.selection.commit, "--");
@@ -184,7 +196,10 @@ async function includedFiles(files: FileVersions, deployed: DeployedFiles): Prom
   return Object.fromEntries(Object.entries(deployed).filter(([path]) => !lacking.includes(path)));
 }
 
-/** A checkout from before a change and its revert has the deployed content, but its history shows no revert. */
+/**
+ * Keeps the recorded reverts. A checkout from before a change and its revert has the deployed content, but its history
+ * shows no revert.
+ */
 function withKnownReverts(recorded: DeployedFiles, deployed: DeployedFiles): DeployedFiles {
   const known = Object.entries(deployed).filter(
     ([path, { version, revert }]) =>

@@ -66,7 +66,7 @@ async function partsOf(files: FileVersions, path: string, first: string, version
   return isStackFile(path) ? settingsIn(await files.text(path, version)) : files.hunks(path, first, version);
 }
 
-/** A list counts as one value. */
+/** Returns the paths at which the values differ. A list counts as one value. */
 function differingPaths(values: unknown[], path: string[] = []): string[][] {
   if (values.every((value) => isDeepStrictEqual(value, values[0]))) return [];
   const keys = new Set(values.filter(isObject).flatMap((value) => Object.keys(value)));

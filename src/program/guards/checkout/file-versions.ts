@@ -8,7 +8,7 @@ export const absent = "absent";
 export const untracked = "untracked";
 
 interface Change {
-  /** A merge has several. */
+  /** The previous versions. A merge commit has several. */
   from: string[];
   to: string;
 }

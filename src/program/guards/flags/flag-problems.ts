@@ -74,8 +74,8 @@ export function excludedNodesProblem(
 }
 
 /**
- * Refuses to configure nodes without their new installer. A configuration needs its digest, but does not depend on its
- * resource, so the engine does not notice.
+ * Refuses to configure nodes while `--target` or `--exclude` skips their new installer. A configuration needs the
+ * installer's digest, but doesn't depend on the installer's resource, so the engine wouldn't notice.
  */
 export function skippedInstallersProblem(
   { selection }: EngineCommand,

@@ -15,7 +15,9 @@ export class RenamedDependencies {
   private readonly keys: ReadonlySet<string>;
   /** The former names of the resources that the run renames or moves, by URN. */
   private readonly renamed = new Map<string, string>();
-  /** For each resource that a flag reaches, the URN that the flag names. */
+  /**
+   * For each resource that `--target` or `--exclude` selects, directly or as a dependent, the URN that the flag names.
+   */
   private readonly reached = new Map<string, string>();
 
   /** @param urns of all resources in the state */
@@ -51,7 +53,10 @@ export class RenamedDependencies {
       });
   }
 
-  /** A run has all providers, and `--exclude-dependents` stops at them. */
+  /**
+   * Returns whether the run includes a resource. It always includes providers, and `--exclude-dependents` stops at
+   * them.
+   */
   private isIncluded({ urn, provider, dependencies }: Registration): boolean {
     const { targets, excludes } = this.selection;
     const isProvider = isOfFamily(fullTypeOf(urn), "provider");

@@ -30,7 +30,10 @@ export function abandonedRecordWarnings({ addons, managed = [] }: Planned, befor
   ];
 }
 
-/** Pi-hole has no TXT records, and therefore no owner. */
+/**
+ * Recognizes external-dns by its values. For Pi-hole, it has the `noop` registry, because Pi-hole has no TXT records
+ * for an owner.
+ */
 function isExternalDns({ txtOwnerId, registry }: Values): boolean {
   return txtOwnerId !== undefined || registry === "noop";
 }

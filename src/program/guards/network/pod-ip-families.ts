@@ -52,7 +52,9 @@ function needsRange(values: unknown, family: Family): boolean {
   return valueAt(values, ["ipam", "mode"]) === "kubernetes" && valueAt(values, [family, "enabled"]) === true;
 }
 
-/** Orrery does not know whether another plugin uses the ranges of the nodes. */
+/**
+ * Refuses a second pod range with another CNI, because Orrery doesn't know whether that CNI uses the nodes' pod CIDRs.
+ */
 async function otherPluginHazards(range: string, live: LiveFacts): Promise<Hazard[]> {
   const running = await live.podSubnets();
   if (!running.isKnown || running.value.length !== 1) return [];

@@ -1,6 +1,7 @@
 /**
- * Compares new and reinstalled control planes with the running ones. Every control plane creates the manifests of its own
- * configuration for the whole cluster, and the gate has no previous configuration of such a node.
+ * Compares the configurations of new and reinstalled control plane nodes with those of the running ones. Every control
+ * plane node applies the manifests from its own configuration to the whole cluster, and the gate has no previous
+ * configuration of a joining node to compare with.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/manifest_apply.go.
  */
 
@@ -85,7 +86,10 @@ export function joiningProblems(plan: ClusterPlan, running: ReadonlyMap<string, 
   });
 }
 
-/** Warns while the settings can still be read: after the loss of all control planes, there is none to compare with. */
+/**
+ * Warns about settings that only a patch in `kept` sets. It warns early, because after the loss of all control plane
+ * nodes there is no running configuration to compare with.
+ */
 export function onlyKeptWarnings({ config, facts }: ClusterPlan): string[] {
   const warnings = facts.nodes
     .filter(({ role, isKept }) => isKept && role === "controlplane")

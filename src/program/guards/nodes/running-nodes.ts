@@ -68,7 +68,10 @@ export async function checkRunningNodes(
   return { findings: [], unfinished: unfinished.map(({ name, vmId, host }) => ({ name, vmId, host })) };
 }
 
-/** The planned group would accept the ID, so that two VMs would have the addresses of a node. */
+/**
+ * Refuses to create a VM that already exists behind another Proxmox VE endpoint. The planned endpoint would accept the
+ * VM ID, so two VMs would have the node's addresses.
+ */
 function otherGroupProblems(nodes: NodePlan[], vms: Guest[], groups: readonly GroupProvider[]): Problem[] {
   return nodes.flatMap((node) => {
     const planned = node.vm?.host ?? "";

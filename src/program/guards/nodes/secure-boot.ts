@@ -1,4 +1,7 @@
-/** Asks bare-metal machines whether they use Secure Boot. The state of an imported cluster can deny it although they do. */
+/**
+ * Asks bare-metal machines whether they use Secure Boot, because the state of an imported cluster can wrongly say that
+ * they don't.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterConfig, Problem, Release } from "../../../config/index.ts";
 import type { Deployed } from "../../../model/facts.ts";

@@ -1,4 +1,7 @@
-/** Guards the Kubernetes resources of a user's program. Pulumi does not know which objects and data go with them. */
+/**
+ * Guards the Kubernetes resources in a user's program. Pulumi doesn't know which other objects and data are deleted
+ * with them.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../../addons/delivery/object-names.ts";
 import { cli } from "../../../config/command-name.ts";
@@ -56,7 +59,8 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
     if (!run.isUpdate() || (await isKept(objects, step))) return undefined;
     return deletionProblem(objects, step, "user", keepsSkipped).catch(withWayOut(objects, step));
   });
-  // After the creation, the engine would keep trying to delete the old resource, even if the edit is reverted.
+  // Refuse a replacement before its creation. Afterwards, the engine would keep trying to delete the old resource, even
+  // if the edit is reverted.
   const replacement = refusalHook("own-namespace", "own-namespace-replacement", async (step) => {
     const outputs = (await state)[step.urn]?.outputs;
     if (!outputs || objects.deleted.has(step.urn)) return undefined;
@@ -93,7 +97,7 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   });
 }
 
-/** Returns a function that adds a hint to a failed request, if that can have gone to another cluster. */
+/** Returns an error handler that adds a hint to a failed request, if the request may have gone to another cluster. */
 function withWayOut(objects: ProgramObjects, step: Step): (error: unknown) => Promise<never> {
   return async (error) => {
     if (await objects.isOnlyProvider(optionsOf(step).provider)) throw error;

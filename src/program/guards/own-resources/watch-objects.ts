@@ -44,7 +44,7 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
       provider.then((each) => each && referenceOf(each)),
       (reference) => Object.assign(entry, { provider: reference }),
     );
-    // An object without a name gets that of its ID.
+    // An object without a name in its inputs gets the name from its ID later.
     const metadata = props.metadata instanceof Promise ? pulumi.output(props.metadata) : props.metadata;
     const place = placeIn(type, { ...props, metadata });
     entry.object = objectOf(type, place);
@@ -62,8 +62,8 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
   };
 
   /**
-   * Returns a transform for the children that a provider registers for its component. One for the whole stack would
-   * make the SDK construct each resource in the inputs of others again, outside of the run.
+   * Returns a transform for the children that a provider registers for its component. A stack-wide transform would make
+   * the SDK reconstruct every resource that is an input of another resource, outside of the run.
    * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/source_eval.go (`RegisterResource`).
    */
   const ofChildren = (component: Promise<pulumi.Resource>, hasAliases: boolean): pulumi.ResourceTransform =>

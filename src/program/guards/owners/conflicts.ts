@@ -69,7 +69,7 @@ function isBare({ apiVersion: _, kind: __, metadata, ...content }: KubernetesObj
   return Object.keys({ ...content, ...metadata.labels, ...metadata.annotations }).length === 0;
 }
 
-/** Takes the result of {@link withoutOwn}. */
+/** Returns what other tools have installed in an add-on's place. The footprint must come from {@link withoutOwn}. */
 export function conflictsOf({ release, objects }: Footprint, owners: Owners): Conflict[] {
   const ofObjects = objects.flatMap((planned): Conflict[] => {
     const live = owners.inventory.objects.get(idOfObject(planned));
@@ -135,7 +135,10 @@ function redirection(live: LiveObject, planned: KubernetesObject): Obstacle | un
   return field === undefined ? undefined : { kind: "redirected", field: `spec.${field}` };
 }
 
-/** Two tools can share a namespace. */
+/**
+ * Returns an obstacle if Argo CD, Flux or Sveltos manages the object. Namespaces are exempt, because two tools can
+ * share one.
+ */
 function delivery(live: LiveObject, owners: Owners): Obstacle | undefined {
   const by = live.kind === "Namespace" ? undefined : owners.delivererOf(live);
   return by === undefined ? undefined : { kind: "delivered", by };

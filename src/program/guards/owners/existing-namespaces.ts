@@ -58,7 +58,10 @@ export function namespaceUse(footprint: Footprint, owners: Owners, question: Que
   return { name, isKept: true, refusals, warnings: [...ofLevel, ...ofGit].filter((each) => !refusals.includes(each)) };
 }
 
-/** With `existingSecrets`, users create the namespace only because their Secrets need one. */
+/**
+ * Returns whether an add-on may take over an existing namespace: with `adopt`, or if the namespace has no workloads and
+ * the user only created it for the add-on's `existingSecrets`.
+ */
 function canTakeOver(addon: string, namespace: string, { inventory }: Owners, question: Question): boolean {
   const isIdle = !inventory.workloads.some(({ metadata }) => metadata.namespace === namespace);
   return question.adopt.includes(addon) || (isIdle && question.existingSecrets?.includes(addon) === true);

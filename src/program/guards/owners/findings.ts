@@ -30,7 +30,7 @@ export async function findForeign(read: InventoryReader, question: Question): Pr
   const { footprints, adopt, existingSecrets = [], isImport = false } = question;
   const planned = footprints.flatMap(({ release }) => release ?? []);
   const needsWorkloads = planned.length > 0 || footprints.some(({ name }) => existingSecrets.includes(name));
-  // Only the records show whether the Helm release exists that Rook's drivers name.
+  // Only Helm's release records show whether the release that Rook's CSI drivers name exists.
   const needsRecords = needsWorkloads || footprints.some(hasCephDrivers);
   const request: InventoryRequest = {
     objects: [...footprints.flatMap(({ objects }) => objects), ...planned.flatMap(({ others }) => others)],

@@ -11,7 +11,7 @@ const clusterCharts = `argocd-agent-agent argocd-agent-principal coredns ingress
 
 /** Returns whether the plan alone shows that a cluster can only have one installation. */
 function runsOnce({ chart = "", provides }: PlannedRelease): boolean {
-  // It runs once for each DNS provider, and Helm leaves its existing definition unchanged.
+  // external-dns runs once for each DNS provider, and Helm leaves its existing CRD unchanged.
   if (chart === "external-dns") return false;
   return (
     clusterCharts.includes(chart) ||

@@ -18,8 +18,9 @@ export async function hostDecisions(api: Client, plan: ClusterPlan, warn: Warn):
 }
 
 /**
- * Orrery's token cannot reserve the ID, because it only creates VMs in its pool.
- * While Proxmox VE forbids the ID, neither another guest nor the placeholder can get it.
+ * Returns a decision if the VM ID that owns proxmox-csi's volumes is still free. Orrery's token can't reserve the ID,
+ * because it only creates VMs in its pool. While Proxmox VE forbids the ID, neither another guest nor the placeholder
+ * VM can get it.
  */
 async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);

@@ -109,7 +109,10 @@ function removalWay({ role }: WantedVm): string {
   return role === "controlplane" ? removalSteps(role) : "remove the node from the stack file";
 }
 
-/** A restored VM is in no pool, and the token can only change the VMs in its own. */
+/**
+ * Returns the step that adds a restored VM to the resource pool. Such a VM is in no pool, and the token can only change
+ * the VMs in its own pool.
+ */
 function poolStep({ pool }: WantedVm, guest: ConfiguredGuest): string {
   return pool && !guest.pool
     ? `add it to the pool (\`${needsRealCluster(`pveum pool modify ${pool} --vms ${guest.vmId}`)}\`), `
@@ -121,7 +124,10 @@ function overridesFor({ host }: StackClaim, { key }: WantedVm, guest: Configured
   return guest.host === host ? id : `\`host: ${guest.host}\` and ${id}`;
 }
 
-/** Talos selects its NIC by the MAC address, and derives the key for `diskEncryption: nodeID` from the UUID. */
+/**
+ * Returns the command that gives a clone the node's MAC address and UUID. Talos selects its NIC by the MAC address, and
+ * derives the key for `diskEncryption: nodeID` from the UUID.
+ */
 function identityCommand(
   { record }: StackClaim,
   { macAddress }: WantedVm,

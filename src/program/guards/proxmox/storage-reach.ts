@@ -1,7 +1,8 @@
 /**
- * Cluster API deletes a machine's configuration from the image storage, and proxmox-csi deletes volumes. That needs
- * `Datastore.Allocate`, which also reads and deletes every disk and backup on the storage. Only Proxmox VE knows whether
- * it holds any.
+ * Finds API tokens that can read and delete backups or disks that they don't need. Cluster API deletes a machine's
+ * configuration from the image storage, and proxmox-csi deletes volumes. Both need `Datastore.Allocate`, which also
+ * allows reading and deleting every disk and backup on the storage. Only Proxmox VE knows whether the storage holds
+ * any.
  * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`).
  */
 import { needsRealCluster, orrery } from "../../../config/command-name.ts";
@@ -62,8 +63,8 @@ async function volumeStorageDecisions(api: Client, plan: ClusterPlan, warn: Warn
 }
 
 /**
- * Returns what the caller's token can read and delete on an image storage without being an administrator, who has these
- * privileges from another role: `["backups"]`.
+ * Returns the content types that the caller's token can read and delete on an image storage, such as `["backups"]`. The
+ * result is empty for an administrator, who has these privileges from another role.
  */
 export async function reachOfOwnToken(api: Client, storage: string, hosts: string[]): Promise<string[]> {
   const path = `/storage/${storage}`;
@@ -107,7 +108,7 @@ export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Wa
   return decisions;
 }
 
-/** A dot would separate the keys of the printed line. */
+/** Returns the key for `acceptRisks`. It replaces dots, which would split the key in the printed YAML. */
 function riskName(kind: string, storage: string): string {
   return `${kind}-${storage.replace(/[^\w-]/g, "-")}`;
 }

@@ -19,7 +19,10 @@ import { decideVm, reusedIdProblem, twinProblem } from "./reused-vms.ts";
 
 type Owned = readonly OwnedVm<StackClaim>[];
 
-/** @throws RunError if the state acts on another guest's ID, or if `up` would create a twin */
+/**
+ * Refuses a run whose VMs were lost, cloned or restored under another ID.
+ * @throws RunError if the state acts on another guest's ID, or if `up` would create a twin
+ */
 export async function guardLostVms(stack: string, deployed: Deployed, owned: Owned, isDestroy: boolean): Promise<void> {
   const decisions = owned.map((vm) => decideVm(vm, stack, isDestroy));
   if (decisions.some(({ action }) => action !== "keep"))

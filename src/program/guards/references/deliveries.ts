@@ -89,7 +89,10 @@ export function ownChange(plan: PlatformPlan, deployed: Deployed, inGit?: InGit)
   };
 }
 
-/** The user's own charts can have routes and addresses in their templates. Those of the catalogue take them from values. */
+/**
+ * Returns whether a custom add-on gets another chart. Custom charts can have routes and addresses in their templates,
+ * while the catalogue's charts take them from values.
+ */
 function isOtherChart({ addons }: PlatformPlan, deployed: Deployed, addon: string): boolean {
   const { chart } = addons.find(({ name }) => name === addon) ?? {};
   if (!chart || entryOf(addon)) return false;
@@ -132,7 +135,10 @@ function storedDeliveries(cluster: string, deployed: Deployed): Delivered[] {
   }));
 }
 
-/** An object that Git does not prune stays as it is when it leaves the files. */
+/**
+ * Returns what an add-on's rendered files deliver. It omits objects with pruning disabled, which stay in the cluster
+ * when they leave the files.
+ */
 function renderedDelivery(name: string, all: readonly KubernetesObject[], after: readonly Delivered[]): Delivered {
   const plannedIds = new Set(after.flatMap(({ objects }) => objects).map(idOfObject));
   const stays = (object: KubernetesObject): boolean =>

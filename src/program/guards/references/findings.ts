@@ -1,4 +1,4 @@
-/** Decides whether the users of something refuse its removal, and words the result. Pure functions. */
+/** Decides whether the objects that still use something block its removal, and writes the messages. Pure functions. */
 import { chartData } from "../../../addons/plan/lost-volumes.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
 import type { Finding } from "../../../model/findings.ts";

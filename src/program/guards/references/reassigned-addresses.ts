@@ -23,9 +23,11 @@ interface EditedPool {
   version: string;
 }
 
-/** The first version that lets Services keep their addresses before it serves those without one. */
+/**
+ * The first Cilium version that lets Services keep their addresses before it assigns addresses to Services without one.
+ */
 const keepsWhenWidened = "1.18.2";
-/** The first version that does so before it serves those whose address has left the pool. */
+/** The first Cilium version that also does this before it reassigns Services whose address has left the pool. */
 const keepsWhenNarrowed = "1.20.0";
 
 export function editedPools({ before, after }: PlatformChange): EditedPool[] {
@@ -49,7 +51,7 @@ export function judgeReassignment(
   const affected = services.filter((each) => isLostWith(each));
   const staying = affected.filter((each) => !isLostWith(each, planned));
   const movesAll = compareVersions(version, keepsWhenWidened) < 0;
-  // They get the first free address, even if a pinned Service has had it until now.
+  // These Services get the first free address, even if a pinned Service has had it until now.
   const moving = affected.filter(
     (each) => requestedAddresses(each).length === 0 && (movesAll || !staying.includes(each)),
   );

@@ -70,7 +70,10 @@ export function holdersOf({ object, address, isShared }: AddressRequest, change:
   });
 }
 
-/** It only warns if the cluster does not answer, because the run can be the one that repairs it. */
+/**
+ * Refuses an address that another Service has. If the cluster doesn't answer, it only warns, because this run may be
+ * the repair.
+ */
 export function judgeRequest(
   { addon, object, address }: AddressRequest,
   holders: Observation<User[]>,

@@ -1,6 +1,6 @@
 /**
- * The guard for everything that users' objects refer to.
- * It only asks a cluster if a change takes something from it, edits a range or requests an address.
+ * Guards everything that users' objects refer to, such as a StorageClass, a Gateway or an Issuer. It only queries a
+ * cluster if a change removes something from it, edits an address range or requests an address.
  */
 
 import type { Deployed } from "../../../model/facts.ts";

@@ -54,7 +54,7 @@ export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Li
   const ofKind = (addons: readonly Delivered[]): KubernetesObject[] =>
     providersOf(addons).flatMap(({ object }) => (kinds.includes(object.kind) ? object : []));
   const existing = typesOfProvider(provider).flatMap((type) => live.get(type) ?? []);
-  // What is already gone or narrowed, as after an interrupted run, takes nothing from anyone.
+  // If the object is already gone or narrowed, as after an interrupted run, the change breaks nothing further.
   const current = isDeclared ? provider : existing.find((each) => idOfObject(each) === idOfObject(provider));
   if (!current) return [];
   const planned = ofKind(change.after);
@@ -70,7 +70,8 @@ export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Li
   const lossOf = (object: KubernetesObject): Loss | undefined =>
     rule.lossOf(object, provider, remainder) && rule.lossOf(object, current, remainder);
   const examined = byId(rule.typesFor(provider).flatMap((type) => live.get(type) ?? []));
-  // Admission adds a default class to a pod, which the next pod does not get. So only its template counts.
+  // Admission adds the default class to a pod, but the next pod wouldn't get it. So only the template in the pod's
+  // owner counts.
   const isLeftToOwner = (object: LiveObject): boolean =>
     ownersOf(object)
       .flatMap((id) => examined.get(id) ?? [])
@@ -99,7 +100,8 @@ export function fates(change: PlatformChange, live: Live): (object: LiveObject) 
     !after.some((each) => each.name === name) || change.hasNewChart(name);
   const isEdited = (id: string): boolean =>
     earlier.has(id) && planned.has(id) && !hasSameValues(earlier.get(id)?.spec, planned.get(id)?.spec);
-  // An operator updates its objects after their owner, which is a manifest or can be part of the chart beside them.
+  // An operator updates its objects when their owner changes. That owner is either a manifest, or may be part of a
+  // chart in the same namespace.
   const followsOwner = (object: LiveObject): boolean => {
     const { namespace = "", ownerReferences = [] } = object.metadata;
     if (ownerReferences.length === 0 || gatewayOf(object)) return false;
@@ -136,13 +138,19 @@ function byId<T extends KubernetesObject>(objects: readonly T[]): Map<string, T>
   return new Map(objects.map((object) => [idOfObject(object), object]));
 }
 
-/** A custom add-on gives its namespace to these manifests too, and the API server drops it. */
+/**
+ * Returns an object as the API server stores it. A custom add-on also sets its namespace on these cluster-scoped kinds,
+ * and the API server drops it.
+ */
 function asStored(object: KubernetesObject): KubernetesObject {
   const isClusterWide = ["ClusterExternalSecret", "ClusterPushSecret"].includes(object.kind);
   return isClusterWide ? { ...object, metadata: { ...object.metadata, namespace: undefined } } : object;
 }
 
-/** Controllers leave many objects of their own. Those in the add-on's namespace are left to the guard of that namespace. */
+/**
+ * Returns whether a user created the object. Controllers create many objects themselves, and objects in the add-on's
+ * namespace are left to that namespace's guard.
+ */
 function isOfUser(object: LiveObject, { addon }: Withdrawal, { before }: PlatformChange): boolean {
   const own = before.find(({ name }) => name === addon)?.namespace ?? entryOf(addon)?.namespace.name;
   const { kind, isDerived } = originOf(object);

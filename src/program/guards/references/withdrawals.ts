@@ -42,7 +42,7 @@ export function withdrawalsOf({ before, after, provided }: PlatformChange): With
     if (after.some(({ name }) => name === addon.name)) return providersOf([addon]);
     const entry = entryOf(addon.name);
     if (entry?.keptBy !== undefined) return [];
-    // The guards of data decide on storage, and their hints are about the volumes.
+    // Skip storage add-ons. The data loss guards check them, and their hints are about the volumes.
     if (entry?.volumeDrivers) return [];
     return [...providersOf([addon]), ...declared(addon.name, entry ? controllersOf(addon.name) : releasedBy(addon))];
   });
@@ -94,7 +94,10 @@ function objectOf({ kind, name, isDefault, legacyName = name }: ProvidedClass): 
   return { apiVersion: group ? `${group}/v1` : "v1", kind, metadata: { name, annotations } };
 }
 
-/** The guard of data already lists the objects of an add-on with `dataTypes`. */
+/**
+ * Returns an add-on's controllers, by API group. It skips add-ons with `dataTypes`, whose objects the data loss guard
+ * already lists.
+ */
 function controllersOf(addon: string): KubernetesObject[] {
   const { definitions = {}, dataTypes } = entryOf(addon) ?? {};
   const byGroup = Map.groupBy(dataTypes ? [] : Object.entries(definitions), ([apiVersion]) => groupOf(apiVersion));
@@ -106,7 +109,10 @@ function controllersOf(addon: string): KubernetesObject[] {
   );
 }
 
-/** A chart outside the catalogue declares nothing. Its release has `{ "IngressClass.<group>/<group>/v1": ["<name>"] }`. */
+/**
+ * Returns the classes, issuers, stores and definitions of a chart outside the catalogue, which declares none itself.
+ * The provider lists a release's objects as `{ "IngressClass.<group>/<group>/v1": ["<name>"] }`.
+ */
 function releasedBy({ resourceNames = {} }: Delivered): KubernetesObject[] {
   return Object.entries(resourceNames).flatMap(([type, places]) => {
     const [kind = ""] = type.split(/[./]/);

@@ -1,6 +1,6 @@
 /**
- * Finds settings that Pulumi passes to the program, but that have no effect. Each stack also checks the files of all
- * others, which Pulumi does not pass, so the program reads only files.
+ * Finds settings that Pulumi passes to the program, but that have no effect. The program reads its settings only from
+ * the stack files, because each stack also checks the files of all other stacks, which Pulumi doesn't pass.
  */
 
 import { hasArguments } from "../../../config/hint-context.ts";
@@ -52,7 +52,10 @@ export function ignoredSettings(
   return [...objects, ...keys];
 }
 
-/** Without a namespace, `pulumi config set --path cluster.id 5` uses the name of the project. */
+/**
+ * Returns whether a key of another namespace holds Orrery's settings. That happens with `pulumi config set --path
+ * cluster.id 5`, which uses the project's name as the namespace.
+ */
 function isMisplaced(key: string, name: string, text = ""): boolean {
   const schema = name === "shared" ? sharedSchema : name === "cluster" && !hasArguments() && clusterSchema;
   const value = parsed(text);
@@ -81,7 +84,10 @@ function differences(given: unknown, written: unknown, path: PropertyKey[]): Pro
   return isSame(given, written) ? [] : [path];
 }
 
-/** Pulumi reads YAML 1.1, where `0644` is octal, `1_000` a number and `2026-01-31` a time. It passes null as text. */
+/**
+ * Compares a value from Pulumi with the one in the file. Pulumi reads YAML 1.1, where `0644` is octal, `1_000` is a
+ * number and `2026-01-31` is a time, and it passes null as text.
+ */
 function isSame(given: unknown, written: unknown): boolean {
   if (written === undefined) return false;
   if (String(given ?? "") === String(written ?? "") || typeof given !== typeof written) return true;

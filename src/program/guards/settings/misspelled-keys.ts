@@ -26,7 +26,10 @@ export function misspelledKeys(folder: string, project: unknown): Problem[] {
   );
 }
 
-/** A key such as `name` can also be in an object of the user's program, so most keys must be ours. */
+/**
+ * Returns whether a value looks like Orrery's settings. The user's own object can also have a key such as `name`, so
+ * most of its keys must be Orrery's.
+ */
 function hasOurSettings(name: string, value: unknown): boolean {
   const schema = name === "shared" ? sharedSchema : name === "cluster" && clusterSchema;
   if (!schema || !isObject(value)) return false;

@@ -1,6 +1,7 @@
 /**
- * Keeps the program away from an administrator's EVPN controller. A controller has no comment, so only the time of its
- * creation tells it from one that an interrupted `up` has left, and only its zone from one that has taken its name.
+ * Keeps the program from changing an administrator's EVPN controller. A controller has no comment that could mark it as
+ * Orrery's. Only the time of its creation distinguishes a foreign controller from the leftover of an interrupted `up`,
+ * and only its zone shows whether another controller has taken the name.
  */
 
 import { type ApiContext, outputsOf } from "../../../../components/network/api-resources.ts";
@@ -42,7 +43,8 @@ export async function checkForeignController(config: SharedConfig, context: ApiC
   if (!all.isKnown) return [unchecked(all.reason)];
   const found = all.value.find(({ controller, state }) => controller === sdn.controller && state !== "deleted");
   if (!found) return [];
-  // The finalizer is created after this check and before the controller, and nothing is applied before that is recorded.
+  // The finalizer is created after this check and before the controller, and the SDN isn't applied until the controller
+  // is recorded. So a pending controller next to a stored finalizer is Orrery's leftover.
   const hasStarted = outputsOf(context, types.sdnApplier, "sdn-finalizer") !== undefined;
   if (hasStarted && found.state === "new" && Number(found.pending?.asn) === sdn.asn) return [];
   return refusals(

@@ -1,4 +1,6 @@
-/** Names what the VMs of removed nodes and templates would take with them, apart from their attached disks. */
+/**
+ * Lists the disks that would be deleted with the VMs of removed nodes and templates, apart from their attached disks.
+ */
 import { type Finding, finding } from "../../../model/findings.ts";
 import type { Observed } from "../../../model/observed.ts";
 import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";

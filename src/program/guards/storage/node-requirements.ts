@@ -65,7 +65,10 @@ function storagesOf({ addons }: ClusterPlan, deployed: Deployed): FitPlan["stora
   });
 }
 
-/** Also for storages that other tools have installed. The state does not have the taints. */
+/**
+ * Returns whether the plan can take nodes away from a storage, including one that another tool has installed. The state
+ * has no taints, so any taint on a control plane node counts.
+ */
 function canLoseNodes({ config, facts: { nodes } }: ClusterPlan, deployed: Deployed): boolean {
   return (
     [...deployed.nodes.keys()].some((name) => !nodes.some((node) => node.name === name)) ||
@@ -94,7 +97,10 @@ function fitNode(node: NodePlan, { config, facts }: ClusterPlan, running: readon
   };
 }
 
-/** An upgrade that has begun can be past its reboots, so the gate decides. */
+/**
+ * Returns whether this run starts an upgrade that reboots nodes. An upgrade that has already begun can be past its
+ * reboots, so it is left to the gate.
+ */
 function beginsReboots({ config, facts }: ClusterPlan, deployed: Deployed, schematic: string | undefined): boolean {
   const { release: before, upgradingTo } = deployed;
   if (!before || upgradingTo || !config.rollout.storageChecks || !config.rollout.requireReady) return false;

@@ -44,9 +44,9 @@ export async function observeRemovedDisks(
 }
 
 /**
- * Warns about removed disks that a VM still has.
- * After a failed update, the state has the planned disks, so the provider never detaches the removed one. After an
- * interruption, it can stay as an unused disk. Nothing tells either from a disk that the user has added since.
+ * Warns about removed disks that a VM still has. After a failed update, the state has the planned disks, so the
+ * provider never detaches the removed disk. After an interruption, the disk can stay as an unused disk. It only warns,
+ * because either looks the same as a disk that the user has added since.
  */
 export async function leftDiskWarnings(
   api: Pick<ProxmoxApi, "call">,

@@ -60,7 +60,10 @@ export async function checkUserVolumes(plan: Plan, deployed: Deployed): Promise<
   return findings;
 }
 
-/** Devices that are passed through can be disks. */
+/**
+ * Returns whether this run leaves a node's disks unchanged. PCI and USB passthrough counts as a change, because those
+ * devices can be disks.
+ */
 function keepsDisks({ name, vm, settings }: NodePlan, { nodes }: Deployed): boolean {
   const before = nodes.get(name);
   if (before?.address === undefined || settings.pciDevices || settings.usbDevices) return false;

@@ -143,8 +143,8 @@ function pauseWarning(text: string): Hold["reason"] {
 }
 
 /**
- * Returns the control planes that keep the previous Talos without another such member of etcd. As soon as all members have
- * a new minor version of etcd, an older one cannot join.
+ * Returns the control plane nodes that would keep the previous Talos while no other etcd member does. Once all members
+ * run a new minor version of etcd, a member with the older version can't join.
  * Source: github.com/etcd-io/etcd, v3.7.1: server/etcdserver/cluster_util.go (`isCompatibleWithVers`).
  */
 function strandedNodes({ nodes }: ClusterFacts, canaries: readonly string[], deployed: Deployed): string[] {

@@ -44,7 +44,7 @@ export function irreversibleSteps(plan: ClusterPlan, before: EarlierVersions, ca
 
 function ownSteps({ facts }: ChartsPlan, before: EarlierVersions, canaries?: Canaries): string[] {
   if (!before.release || !canaries) return systemSteps(facts.name, before.release, facts.release);
-  // Workers can return from the canaries' version.
+  // Only canaries in the control plane count, because workers can be rolled back from the canaries' version.
   const ofControlPlanes = (release: Versions, ahead?: Canaries): Versions =>
     ahead && facts.nodes.some(({ name, role }) => role !== "worker" && ahead.nodes.includes(name))
       ? { ...release, talos: ahead.release.talos }

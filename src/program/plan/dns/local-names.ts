@@ -1,4 +1,4 @@
-/** Names that only a nameserver of the platform or of the local network has. */
+/** Finds the host names that only the platform's own DNS server or one on the local network can resolve. */
 
 import { type Offers, offersOf } from "../../../addons/plan/offers.ts";
 import type { ClusterConfig } from "../../../config/index.ts";

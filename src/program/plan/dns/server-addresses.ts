@@ -1,4 +1,6 @@
-/** Compares DNS servers with the addresses of the cluster that asks them, for own and downstream clusters. */
+/**
+ * Compares a cluster's DNS servers with its own address ranges, for the stack's cluster and for downstream clusters.
+ */
 
 import { contains, parseRange, type Range } from "../../../model/ranges.ts";
 import type { ClusterPlan } from "../cluster-plan.ts";
@@ -19,13 +21,16 @@ export function hiddenNameServers<T extends { key?: string; range: Range }>(
   );
 }
 
-/** Warns about a cluster that only asks its own services. */
+/** Warns about a cluster whose DNS servers are all its own load balancers. */
 export function nameServerWarnings(plan: ClusterPlan): string[] {
   const { name, addresses } = plan.facts;
   return ifAllInside(name, addresses.loadBalancerRanges.map(parseRange), nameServersOf(plan).own, "machine.dnsServers");
 }
 
-/** Returns that warning for one cluster. @param ranges of its load balancers */
+/**
+ * Returns a warning if all of a cluster's DNS servers are in its load balancer ranges.
+ * @param ranges of its load balancers
+ */
 export function ifAllInside(
   cluster: string,
   ranges: readonly Range[],

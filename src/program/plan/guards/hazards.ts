@@ -86,7 +86,9 @@ function issuerProblems({ config }: ClusterPlan): Problem[] {
   return problemIf(found, { path: "machine.oidc.issuerUrl", value, message, hint: `remove ${found}` });
 }
 
-/** Only for patches of new nodes. The gate compares the others with what their nodes run. */
+/**
+ * Finds harmful patches, but only those of new nodes. The gate compares the other patches with what their nodes run.
+ */
 function patchHazards({ facts, config }: ClusterPlan, deployed?: MaybeObserved): Hazard[] {
   if (!deployed) return [];
   const harmful = (node: ClusterFacts["nodes"][number]): Problem[] => {
@@ -98,7 +100,10 @@ function patchHazards({ facts, config }: ClusterPlan, deployed?: MaybeObserved):
   return [...entriesOf(facts.nodes)].flatMap(([path, problem]) => (known.has(path) ? [] : { problem, isNew: true }));
 }
 
-/** A VM that already has its cores shows that the number of threads in the stack file can be wrong. */
+/**
+ * Finds VMs with more cores than their host has threads. If a VM already has those cores on that host, the thread count
+ * in the stack file may be wrong, so the hazard isn't new.
+ */
 function threadHazards({ facts, shared }: ClusterPlan, deployed?: MaybeObserved): Hazard[] {
   return facts.nodes.flatMap(({ name, vm }) => {
     const { threads } = shared.proxmox.hosts[vm?.host ?? ""] ?? {};

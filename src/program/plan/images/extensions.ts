@@ -88,7 +88,10 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
   });
 }
 
-/** Extensions of the release and of `nodes` are for all nodes that can run them. Others must start on each node. */
+/**
+ * Returns the setting that requires an extension on a node. Extensions of the release and of `nodes` have none, because
+ * they only apply to the nodes that can run them. Any other extension must be able to start on its node.
+ */
 function pathOf(extension: string, config: ClusterConfig, node: NodePlan): string | undefined {
   const layer = settingsLayers(config, node).findLast(({ settings }) => settings.extensions?.includes(extension));
   // No extension can be left out of an own installer.

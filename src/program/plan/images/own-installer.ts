@@ -1,4 +1,7 @@
-/** Installers that the user has built. Orrery cannot add to them, and only knows their Talos version by name. Pure functions. */
+/**
+ * Custom installer images that the user has built. Orrery can't add anything to them, and only knows their Talos
+ * version from their tag or the stack file. Pure functions.
+ */
 import { type ClusterConfig, type Problem, problemIf, type Release } from "../../../config/index.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import type { NodeImage } from "../../../model/node-image.ts";
@@ -30,7 +33,9 @@ export function ownInstallerProblems(context: ImageContext, node: NodePlan): Pro
   return [...versionProblems(context, node), ...paths.map((path) => ({ path, message, hint }))];
 }
 
-/** Returns the paths of settings for more nodes, which an own installer overrides. */
+/**
+ * Returns the paths of more general settings, such as those for all nodes, that a node's custom installer overrides.
+ */
 export function unusedSettings(config: ClusterConfig, node: NodePlan): string[] {
   if (!node.settings.installer) return [];
   return splitLayers(config, node).general.flatMap(({ path, settings: { kernelArguments = [], extensions = [] } }) => [
@@ -62,7 +67,7 @@ function versionProblems({ facts, config }: ImageContext, node: NodePlan): Probl
   return [{ path, value, message, hint }];
 }
 
-/** Splits the settings of a node before those that have its installer. */
+/** Splits a node's settings into the layers before the one that sets its installer, and the rest. */
 function splitLayers(config: ClusterConfig, node: NodePlan) {
   const layers = settingsLayers(config, node);
   const index = layers.findLastIndex(({ settings }) => settings.installer);

@@ -1,4 +1,7 @@
-/** A deployed default deny can allow other nodes, and thus the outside requests that they forward. Ending that can cut traffic. */
+/**
+ * A deployed default-deny policy may allow traffic from other nodes, and thus the external requests that they forward.
+ * Removing that rule can cut off traffic, so it needs a decision.
+ */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
 import { allowedNodes, withNodesOf } from "../../../catalogue/network-policies.ts";

@@ -60,7 +60,10 @@ function listenersOf(gateway: Objects[number] | undefined): Listener[] {
   return (valueAt(gateway?.spec, ["listeners"]) ?? []) as Listener[];
 }
 
-/** The routes in a backup or in Git would not find their listeners in a cluster that is built from the stack file alone. */
+/**
+ * Warns if listeners keep names that the stack file doesn't give them. In a cluster that is rebuilt from the stack
+ * file, the routes from a backup or from Git wouldn't find their listeners.
+ */
 function differenceWarnings(planned: readonly Listener[], named: readonly Listener[], path: string): string[] {
   if (named.every(({ name }, index) => name === planned[index]?.name)) return [];
   const entries = named.flatMap(({ hostname, name }) => (hostname ? `"${hostname}": ${name}` : []));
@@ -69,7 +72,10 @@ function differenceWarnings(planned: readonly Listener[], named: readonly Listen
   ];
 }
 
-/** The most specific listener gets a request. Routes of the wildcard stay accepted, but no longer serve that hostname. */
+/**
+ * Warns if a new listener takes a hostname from a wildcard listener. The most specific listener gets a request, so the
+ * wildcard's routes stay accepted, but no longer serve that hostname.
+ */
 function hiddenRouteWarnings(named: readonly Listener[], deployed: readonly Listener[]): string[] {
   const isNew = (listener: Listener): boolean => !deployed.some((old) => isSameListener(old, listener));
   return named

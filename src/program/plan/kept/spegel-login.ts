@@ -31,7 +31,9 @@ export function withDeployedLogin(
     : { ...config, acceptRisks: { ...config.acceptRisks, [openSpegelRisk]: isOpen } };
 }
 
-/** Returns undefined if Spegel is new, or has a login of the user. */
+/**
+ * Returns whether the deployed Spegel runs without a login; undefined if Spegel is new, or has the user's own login.
+ */
 function runsOpen(
   delivered: Delivered,
   deployed: Deployed | undefined,

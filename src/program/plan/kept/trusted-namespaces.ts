@@ -1,4 +1,7 @@
-/** A deployed default deny can trust the namespaces of custom add-ons. Ending that can cut their traffic. */
+/**
+ * A deployed default-deny policy may trust the namespaces of custom add-ons. Removing that trust can cut off their
+ * traffic, so it needs a decision.
+ */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
 import { exemptNamespaces, trustedNamespaces, withTrusted } from "../../../catalogue/network-policies.ts";

@@ -1,4 +1,4 @@
-/** Warnings that an add-on keeps something of its deployment that does not follow from the stack file. */
+/** Adds warnings that an add-on keeps a deployed value that doesn't follow from the stack file. */
 import type { AddonPlan } from "../../../addons/addon.ts";
 
 /** A downstream cluster's name, and the paths of its add-ons in the stack file. */

@@ -154,7 +154,10 @@ function attachment(
   };
 }
 
-/** Larger shares are not counted, because another network plugin can assign its own ranges. */
+/**
+ * Returns how many nodes the pod ranges can hold. It assumes at most the default range size per node, because another
+ * CNI can assign its own ranges.
+ */
 function nodesThatFit(podSubnets: string[], shares: NodeShares): number {
   const counts = podSubnets.map((cidr) => {
     const { family, prefixLength } = parseRange(cidr);

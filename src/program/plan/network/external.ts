@@ -1,3 +1,4 @@
+/** Checks the addresses and ranges that a stack file sets in network mode `external`. */
 import type { NetworkConfig } from "../../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import type { Family } from "../../../model/facts.ts";
@@ -67,7 +68,7 @@ function overlapProblems(network: ExternalNetwork, reported: readonly Problem[])
   );
   const [first] = pairs;
   if (!first) return [];
-  // Of two ranges, the wrong one is that with more overlaps, or else the later one.
+  // Blame the range with more overlaps, or the later one if both have the same number.
   const count = (each: Named) => pairs.filter((pair) => pair.includes(each)).length;
   const [wrong, right] = count(first[1]) > count(first[0]) ? [first[1], first[0]] : first;
   const problem = {

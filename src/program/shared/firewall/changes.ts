@@ -31,7 +31,7 @@ export interface FirewallSettings extends Policy {
   hasZone: boolean;
 }
 
-/** Adds entries before the policy can need them, and removes others afterwards. */
+/** Plans enabling the firewall. It adds entries before the policy can need them, and removes old entries afterwards. */
 export function enablingPlan(
   requests: FirewallRequests,
   found: Firewall,
@@ -52,7 +52,7 @@ export function enablingPlan(
     return { changes: [], refusal };
   }
   const isInherited = saved?.before.policy_in === "unknown" && isSame(options, saved.own);
-  // Entries would allow more than the administrator's policy does.
+  // Add no entries under an administrator's restrictive policy, because they would allow more than that policy does.
   const isForeign = isClosed(options) && wanted.inputPolicy !== options.policy_in && !isInherited;
   const entries = { ranges: wanted.ranges, rules: isClosed(options) ? wanted.rules : [] };
   const added = isForeign ? [] : additions(requests, found, entries);

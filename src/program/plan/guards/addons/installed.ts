@@ -11,7 +11,7 @@ import type { Draft } from "../../draft.ts";
 export function isInstalled(cluster: string, addon: AddonPlan, { chartOf, outputs, urns }: Deployed): boolean {
   const { addons = [] } = (outputs?.() ?? {}) as { addons?: { name: string }[] };
   if (chartOf?.(addon.name) || addons.some(({ name }) => name === addon.name)) return true;
-  // Of an add-on from Git, an unfinished `up` only stores the namespace.
+  // For an add-on from Git, an unfinished `up` has only stored the namespace.
   return addon.fromGit === true && urns.some((urn) => nameOf(urn) === `${cluster}-namespace-${addon.namespace.name}`);
 }
 

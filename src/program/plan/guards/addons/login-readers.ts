@@ -77,7 +77,7 @@ function clustersAt([first, second, name]: string[], { downstream }: ClusterConf
   return second === "clusters" ? [name] : Object.keys(downstream?.clusters ?? {});
 }
 
-/** The state does not have the values that Git delivers. */
+/** Returns whether a deployed add-on may have a login. If Git delivers it, the state lacks its values, so it may. */
 function canHaveLogin({ chartOf, outputs }: Deployed, addon: string, role: string[]): boolean {
   const { values } = chartOf?.(addon) ?? {};
   if (values) return valueAt(values, role) !== undefined;

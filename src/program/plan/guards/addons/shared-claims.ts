@@ -1,4 +1,7 @@
-/** Asks before two clusters of a site own the same thing outside themselves. Pure functions. */
+/**
+ * Asks for a decision before two clusters of a site manage the same external thing, such as DNS records, a tunnel or a
+ * Git folder. Pure functions.
+ */
 import type { OutsideClaim } from "../../../../addons/outside-claims.ts";
 import { shortened } from "../../../../addons/plan/lost-volumes.ts";
 import { type ClusterConfig, stackFileName } from "../../../../config/index.ts";
@@ -37,7 +40,7 @@ export function sharedClaimDecisions(draft: Draft, plan: ClusterPlan): Decision[
     const set = Object.fromEntries(others.map((other) => [`acceptRisks.${riskWith(other)}`, true]));
     return [{ risk, fix, accept: { set } }];
   });
-  // An engine has several claims for its folders, and one edit moves them all.
+  // Argo CD or Flux has one claim for each of its folders, and one edit moves them all.
   return [...Map.groupBy(decisions, ({ accept }) => JSON.stringify(accept)).values()].flatMap((same) => same[0] ?? []);
 }
 
@@ -74,7 +77,7 @@ function fixOf({ fix, cluster, addon, isDownstream }: SiteClaim, isNew: boolean)
   };
 }
 
-/** The state of another stack is unknown, so its edit must be safe for a running add-on. */
+/** Returns the edits for the other stacks. Their states are unknown, so each edit must be safe for a running add-on. */
 function fixElsewhere(others: readonly SiteClaim[]): string {
   const edits = others.flatMap((other) => {
     const fix = fixOf(other, false);

@@ -93,7 +93,10 @@ function subnetProblem({ mode, nodeSubnets }: AddressPlan, [first]: { name: stri
   };
 }
 
-/** After a revert, the engine would see no change, and nothing would know the address of the node. */
+/**
+ * Refuses to revert a move that an interrupted run has already made. The engine would see no change, and the node's
+ * real address would no longer be recorded anywhere.
+ */
 function unfinishedProblems(deployed: MaybeObserved, nodes: readonly NodePlan[]): Problem[] {
   return [...deployed.nodes].flatMap(([name, { hasMoved, nextAddress }]) =>
     problemIf(hasMoved && nodes.find((node) => node.name === name)?.addresses[0] !== nextAddress, {
@@ -137,7 +140,10 @@ function moveProblem(
   return undefined;
 }
 
-/** The provider would send the configuration of the new node to the running one. */
+/**
+ * Refuses a `maintenanceAddress` that a running node has, because the provider would send that node the new node's
+ * configuration.
+ */
 function bootAddressProblems(
   { name, metal, suffix, addresses }: NodePlan,
   deployed: MaybeObserved,
@@ -175,7 +181,7 @@ function vipProblems(deployed: MaybeObserved, config: ClusterConfig, { addresses
   const isVirtual = !hasNoVip && !nodes.some((node) => node.addresses.includes(vip));
   const owner = isVirtual && ownerOf(deployed, vip);
   const at = { path: "network.vip", value: vip };
-  // Behind a name, the VIP changes without the endpoint.
+  // If the endpoint is a DNS name, the VIP can change while the endpoint stays the same.
   const taken = problemIf(owner, { ...at, message: `is still the address of ${owner}`, allowed: "a free address" });
   if (!hasNewEndpoint(deployed, addresses)) return taken;
   const old = hostOfEndpoint(deployed.endpoint ?? "");

@@ -40,7 +40,10 @@ export function balancerEdgeHazards(
   });
 }
 
-/** The state does not have a pool that Git delivers. */
+/**
+ * Returns whether the deployed IP pool may already contain an address. If Git delivers the pool, the state lacks it, so
+ * it may.
+ */
 function canHave({ nodes, resources }: Deployed, address: string): boolean {
   const pool = resources?.().find(({ outputs }) => outputs.kind === "CiliumLoadBalancerIPPool");
   if (!pool) return nodes.size > 0;

@@ -34,8 +34,8 @@ function gapProblems(stack: string, { gaps = [] }: DeployedNode, config: Cluster
 }
 
 /**
- * The sizes only describe the disks, for the checks of volumes. The provider does not read disks that were added after
- * the import, so their sizes are not compared.
+ * Refuses disk sizes that an imported VM doesn't have. Its sizes in the stack file only describe the disks, for the
+ * volume checks. The provider doesn't read disks that were added after the import, so those aren't compared.
  */
 function sizeProblems({ disks = [] }: DeployedNode, config: ClusterConfig, node: NodePlan): Problem[] {
   const sizes = disks.map(({ sizeGiB }) => sizeGiB);

@@ -33,9 +33,9 @@ function changeProblem(node: NodePlan, before: DeployedNode, config: ClusterConf
   const number = numberOf(before);
   const hint = addAgainHint(node.role);
   if (before.vmId === undefined || !number) return undefined;
-  // Without a record, an own VM ID says nothing about the suffix.
+  // Without a recorded suffix, a custom VM ID says nothing about the suffix.
   if (number.suffix !== suffix && (before.number || before.vmId !== vm?.vmId)) {
-    // A derived name only gets another suffix with the first suffix of its pool.
+    // A node with a derived name only gets another suffix if its pool's `firstSuffix` changes.
     if (node.derivedName === undefined) return undefined;
     const message = `${name} is deployed with the suffix ${number.suffix}, and cannot become the node with the suffix ${suffix}`;
     return { path: `${at}.name`, value: name, message, hint };
@@ -50,7 +50,9 @@ function changeProblem(node: NodePlan, before: DeployedNode, config: ClusterConf
   return { path: `${at}.macAddress`, value: macAddress, message, allowed: before.macAddress, hint };
 }
 
-/** The name identifies a node in the state and in Kubernetes: with another one, its VM would be deleted. */
+/**
+ * Refuses to rename a deployed node. The name identifies it in the state and in Kubernetes, so its VM would be deleted.
+ */
 function renameProblem(node: NodePlan, leaving: [string, DeployedNode][], config: ClusterConfig): Problem | undefined {
   const { name, vm, macAddress, suffix } = node;
   const isSame = (before: DeployedNode) =>

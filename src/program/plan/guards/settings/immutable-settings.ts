@@ -83,7 +83,7 @@ function keeps(path: string, value: unknown, before: unknown, reason: string): P
   };
 }
 
-/** The first node with another network would lose its connection to the others. */
+/** Refuses another bridge or VLAN, because the first node to move would lose its connection to the others. */
 function networkProblems(deployed: Deployed, plan: AddressPlan): Problem[] {
   const { vlanId, mode } = plan;
   const { network: before, host } =
@@ -128,8 +128,9 @@ function isOtherMachine(before: DeployedNode, { vm }: NodePlan): boolean {
 }
 
 /**
- * New nodes are created before others are removed. A renamed bare-metal machine would change without a drain, and pods
- * could not use the volumes on its disks. Control planes can be renamed, because their number must stay odd.
+ * Refuses a new node with the address of a node that still runs, because new nodes are created before others are
+ * removed. A renamed bare-metal machine would change without a drain, and pods couldn't use the volumes on its disks.
+ * Bare-metal control plane nodes can be renamed, because their number must stay odd.
  */
 function takenAddressProblems({ nodes }: Deployed, members: ReadonlyMap<string, Member>, planned: NodePlan[]) {
   return planned.flatMap((node): Problem[] => {

@@ -1,4 +1,7 @@
-/** Asks before an add-on starts to store data on the system disks next to a disk that is meant for it. Pure functions. */
+/**
+ * Asks for a decision before an add-on starts to store data on the system disks, although the nodes have another disk
+ * for that data. Pure functions.
+ */
 import type { AddonPlan, NodePlan } from "../../../../addons/addon.ts";
 import { mergeAddons } from "../../../../addons/merge.ts";
 import { entryOf } from "../../../../addons/versions/upgrade-rules.ts";
@@ -51,7 +54,10 @@ export function checkAddonFolders(draft: Pick<Draft, "known" | "delivered" | "ex
 
 const addonsPath = (child?: string): string => (child ? `downstream.clusters.${child}.addons` : "addons");
 
-/** A chart value in the stack file takes precedence over its setting. */
+/**
+ * Returns a lookup for the path that sets an add-on's folder. A chart value in the stack file takes precedence over the
+ * add-on's setting.
+ */
 function settingIn(addons: ClusterConfig["addons"], child?: string): FolderCluster["settingOf"] {
   return (addon, setting, value) => {
     const isOverridden = valueAt(addons, [addon, "values", ...value]) !== undefined;
@@ -78,7 +84,7 @@ export function canUseEmptyDisks({ name, values, provides }: AddonPlan): boolean
   return !entryOf(name) && provides.includes("storage-class");
 }
 
-/** One node stands for each pool. Its volumes come from patches. */
+/** Describes each downstream cluster with one sample node per pool. The volumes of these nodes come from patches. */
 function managedClusters({ managed = [], config: { downstream } }: ClusterPlan): [string, FolderCluster][] {
   return managed.flatMap(({ name: child, addons, facts: { clusterApi: _, ...facts } }) => {
     const config = downstream?.clusters[child] as DownstreamClusterConfig;

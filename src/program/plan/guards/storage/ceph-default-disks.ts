@@ -1,6 +1,7 @@
 /**
- * Without `disks`, Ceph takes the VMs' data disks. That is only safe if Orrery has created them, and nothing else is meant
- * to use them: Rook takes any selected disk that looks empty, as a new one does until Talos partitions it. Pure functions.
+ * Checks whether Ceph may take all data disks of the VMs, as it does without the setting `disks`. That is only safe if
+ * Orrery has created the disks, and nothing else is meant to use them. Rook takes any selected disk that looks empty,
+ * and a new disk looks empty until Talos partitions it. Pure functions.
  */
 
 import { hasAddonFile } from "../../../../addons/plan/addon-folder.ts";

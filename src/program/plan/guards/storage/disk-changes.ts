@@ -19,7 +19,8 @@ import { lacksConsent, removedDiskProblems } from "./removed-disks.ts";
  */
 export function fixedDiskProblems(deployed: Deployed, config: ClusterConfig, planned: NodePlan[]): Problem[] {
   const before = deployed.nodes;
-  // After a deleted entry, the other disks only seem to change.
+  // Skip nodes with an unconfirmed removal: after an entry is deleted from the list, the later disks only seem to
+  // change.
   const nodes = planned
     .filter((node) => !node.vm?.isImported && !lacksConsent(node, deployed, config))
     .map(({ vm, ...node }) => ({ ...node, vm: vm && { ...vm, disks: keptDisks(vm.disks, before.get(node.name)) } }));
@@ -68,13 +69,19 @@ export function keptDiskWarnings(deployed: Deployed, planned: readonly NodePlan[
   });
 }
 
-/** A second pool could not get the devices of the node. */
+/**
+ * Returns how to get smaller disks. A node with devices must be added again, because a second pool couldn't get its
+ * devices.
+ */
 function smallerDisksHint(config: ClusterConfig, node: NodePlan): string {
   if (devicesOf(config, node).length > 0) return addAgainHint(node.role);
   return "for smaller disks, add a pool with them, deploy it, then remove this one";
 }
 
-/** Names the disks of all nodes, because each setting is only reported once. The small volumes follow the system disk. */
+/**
+ * Returns how to move disks to another storage. It names the disks of all nodes, because each setting is only reported
+ * once. The EFI disk, TPM state and cloud-init drive follow the system disk.
+ */
 function moveHint(before: Deployed["nodes"], config: ClusterConfig, nodes: NodePlan[]): string {
   const moved = nodes.flatMap(({ name, vm }) => {
     const disks = (vm?.disks ?? []).filter((disk) =>

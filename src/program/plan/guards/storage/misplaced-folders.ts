@@ -119,7 +119,8 @@ function emptyDiskGiB(cluster: FolderCluster, node: NodePlan): number {
 }
 
 /**
- * Only a VM without other volumes gets lines for a new one, because its `diskMatch` cannot select the wrong disk.
+ * Returns the fix for a folder on the system disk. It only offers YAML for a new user volume on VMs without other
+ * volumes, where `diskMatch` can't select the wrong disk.
  * @param missing the nodes without a volume for the folder
  * @param setting that must get the folder. @default the add-on already has it
  */

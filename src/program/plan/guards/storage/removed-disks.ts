@@ -46,7 +46,7 @@ export function removedDiskProblems(deployed: Deployed, config: ClusterConfig, n
       hint: `${hasOthers ? "to remove another disk, replace its entry with `none`; otherwise, " : ""}${consent}; see ${removalGuide}`,
     };
   });
-  // A later mistake would delete a disk that is still listed.
+  // Refuse an entry for a disk that is still planned, because it would let a later mistake delete that disk.
   const kept = new Set(nodes.flatMap((node) => node.vm?.disks.map((disk) => entryOf(node, disk)) ?? []));
   const stale = config.allowDataLoss.flatMap((value, index) =>
     problemIf(kept.has(value) && removals.length === 0, {
@@ -59,7 +59,10 @@ export function removedDiskProblems(deployed: Deployed, config: ClusterConfig, n
   return [...removals, ...stale];
 }
 
-/** If an entry was deleted before others, those have moved up. Returns the list that keeps them in their places then. */
+/**
+ * Returns the disks that the user meant to remove. If an entry was deleted from the middle of `dataDisksGiB`, the later
+ * entries have moved up, and `corrected` is the list that keeps them on their interfaces.
+ */
 function meantRemoval(node: NodePlan, deployed: Deployed): { disks: Disk[]; corrected?: string } {
   const stored = (deployed.nodes.get(node.name)?.disks ?? []).toSorted((a, b) => diskNumber(a) - diskNumber(b));
   const planned = node.vm?.disks.slice(1) ?? [];

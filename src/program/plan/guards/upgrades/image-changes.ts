@@ -1,4 +1,4 @@
-/** Changes of its image that an installed node cannot make, or not in one step. Pure functions. */
+/** Refuses image changes that an installed node can't make, or can't make in one step. Pure functions. */
 
 import { cli, needsRealCluster } from "../../../../config/command-name.ts";
 import { type Problem, problemIf, sharedKey, stackFileName } from "../../../../config/index.ts";
@@ -47,7 +47,10 @@ function inRelease({ facts, release }: Change, key: string): Pick<Problem, "file
   return { file: stackFileName(sharedStack), path: `${sharedKey}.releases.${facts.releaseName}.${key}` };
 }
 
-/** An installer of an Image Factory has all architectures, so bare-metal machines select their own. */
+/**
+ * Refuses another architecture. An Image Factory's installers are multi-arch, so bare-metal machines that use one are
+ * exempt.
+ */
 function architectureProblems(change: Change): Problem[] {
   const { node, release, facts } = change;
   const { architecture, image } = facts.release;
@@ -77,7 +80,10 @@ function secureBootProblems(change: Change): Problem[] {
   });
 }
 
-/** The installer writes the boot loader of its overlay. Another board of the same family, or other options, are upgrades. */
+/**
+ * Refuses another overlay image, because the installer writes its overlay's boot loader. Another board of the same
+ * family, or other options, are ordinary upgrades.
+ */
 function overlayProblems({ node, before, config }: Change): Problem[] {
   const was = before.image?.overlay?.image;
   return problemIf(was !== undefined && node.metal && !node.image?.installer && was !== node.image?.overlay?.image, {
@@ -87,7 +93,10 @@ function overlayProblems({ node, before, config }: Change): Problem[] {
   });
 }
 
-/** A node pulls the installer of an upgrade before it gets its new configuration, which has the mirror for HTTP. */
+/**
+ * Refuses a new Image Factory without TLS until the nodes have its HTTP mirror. A node pulls the installer of an
+ * upgrade before it gets the new configuration with that mirror.
+ */
 function factoryProblems(change: Change): Problem[] {
   const { before, release, facts, config, shared } = change;
   const url = httpFactoryOf(facts.release);
@@ -99,7 +108,10 @@ function factoryProblems(change: Change): Problem[] {
   });
 }
 
-/** After an upgrade, a node starts with its previous configuration, which has the old names of its links. */
+/**
+ * Refuses kernel arguments that rename network interfaces. After an upgrade, a node boots with its previous
+ * configuration, which has the old names.
+ */
 function linkNameProblems({ node, before, release, config, facts }: Change): Problem[] {
   const { image, metal } = node;
   const [old, next] = [before.image?.kernelArguments, image?.kernelArguments];
@@ -114,7 +126,10 @@ function linkNameProblems({ node, before, release, config, facts }: Change): Pro
   });
 }
 
-/** Proxmox VE adds the agent's port when it starts a VM. The reboot of an upgrade does not. */
+/**
+ * Refuses to add the guest agent to a running VM. Proxmox VE only adds the agent's port when it starts a VM, and not
+ * when an upgrade reboots it.
+ */
 function agentProblems(change: Change): Problem[] {
   const { node, before, config } = change;
   const isAdded = node.vm && isRunning(before) && !before.hasAgent && node.image?.extensions.includes(guestAgent);
@@ -128,7 +143,10 @@ function agentProblems(change: Change): Problem[] {
   });
 }
 
-/** The VM changes before its image, and must be able to boot in between. */
+/**
+ * Refuses to change a GPU together with its extension, because the VM changes before its image, and must be able to
+ * boot in between.
+ */
 function gpuProblems({ node, before, config, shared, facts }: Change): Problem[] {
   if (!node.vm || !before.image || !isRunning(before)) return [];
   const withService = (extensions: string[] = []) =>

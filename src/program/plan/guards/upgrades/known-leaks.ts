@@ -24,13 +24,13 @@ function waitsForRelease({ config, facts, shared }: ClusterPlan): boolean {
   return Boolean(config.after) && !isDeepStrictEqual(pinsOf(facts.release), pinsOf(shared.releases[config.release]));
 }
 
-/** Covers the versions that a commit deploys. Only the state has the others. */
+/** Returns the decisions about the versions that a Git commit deploys. Only the state has the other versions. */
 export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
   const addons = plan.addons.filter(({ delivery }) => !isByPulumi(delivery));
   return decisionsAbout({ ...plan, addons, managed: hasRenderedAddons(plan) ? plan.managed : [] });
 }
 
-/** Describes the versions that a deployed cluster would be refused. */
+/** Describes the versions that `up` would refuse for a deployed cluster. */
 export function leakRisks(plan: ClusterPlan): string[] {
   return decisionsAbout(plan).map(({ risk }) => risk);
 }

@@ -77,7 +77,7 @@ export function versionProblems(
       const between = `to upgrade through all versions between them, run ${stackFileCommand(`upgrade ${hintedStack("<cluster>")}`)}`;
       const problem = stepProblem(clusterName, part, before[part] ?? version, version, between);
       if (!problem) return [];
-      // A release between them would downgrade the other nodes.
+      // A release with an intermediate version would downgrade the other nodes.
       const behind = part !== "cilium" && before.farBehind?.[part].join(", ");
       if (behind) {
         const way =
@@ -105,8 +105,8 @@ export function versionProblems(
 }
 
 /**
- * Returns a problem if an upgrade would replace control planes. It first removes old nodes, and new ones join at its end: etcd can lose
- * a member in between only if three are left.
+ * Returns a problem if control plane nodes would be replaced during an upgrade. The run removes the old nodes first,
+ * and the new ones only join at its end. In between, etcd only survives the loss of a member if three are left.
  */
 export function replacementProblems(
   { release: before, nodes: deployed }: MaybeObserved,
