@@ -76,8 +76,9 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     for (const feature of runSteps()) feature.sharedChecked?.(begun);
 
     // Plan which images stay, because clusters still use them.
-    const config = await keepUnknownImages(files, proxmox, stacks);
-    const usedFiles = config.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
+    const wanted = await keepUnknownImages(files, proxmox, stacks);
+    const usedFiles = wanted.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
+    const config = usedFiles ? wanted : { ...wanted, retiredImages: "keep" as const };
 
     // Build the resources.
     const ofFeatures = destroying ? {} : await inTurn((feature) => feature.sharedOutputs?.(state, files));
@@ -91,7 +92,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     if (preflight) preflight.thenRequire(recordDeployment);
     else await recordDeployment();
     const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
-    const project = { ...stored, folder, destroying, usedFiles, isImport };
+    const project = { ...stored, folder, destroying, usedFiles: usedFiles ?? [], isImport };
     const outputs = await shared(config, proxmox, project, guard.apiContext);
 
     // Apply: the engine now calls the providers. The program records which outputs change, and returns them.

@@ -71,8 +71,9 @@ export async function checkLostResources(
   const images = resources
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
+  // A removed host is often dead, so the states stand in for the drives that cannot be read.
   const used =
-    images.length > 0 ? await filesInDrives(clusters, proxmox, await statesOfPrograms(clusters, stacks)) : [];
+    images.length > 0 ? (await filesInDrives(clusters, proxmox, await statesOfPrograms(clusters, stacks))).files : [];
   const losses = {
     network: (zone?.values.nodes?.split(",") ?? []).filter((host) => isRenamed || !hosts[host]),
     "boot image": images
@@ -206,8 +207,15 @@ function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api 
   return ownVmsIn(others, api);
 }
 
-/** Returns the boot images in drives, and those that new and replaced VMs need while their cluster keeps its release. */
-export async function neededFiles(clusters: Clusters, proxmox: Proxmox, stacks: readonly string[]): Promise<string[]> {
+/**
+ * Returns the boot images in drives, and those that new and replaced VMs need while their cluster keeps its release.
+ * If a drive cannot be read, any image can be needed, so it warns and returns undefined.
+ */
+export async function neededFiles(
+  clusters: Clusters,
+  proxmox: Proxmox,
+  stacks: readonly string[],
+): Promise<string[] | undefined> {
   const waiting = Object.entries(clusters).filter(([, config]) => canKeepRelease(config));
   const states = await Promise.all(waiting.map(([stack]) => readStateOf(stack)));
   // Only its program knows whether such a cluster waits.
@@ -215,11 +223,18 @@ export async function neededFiles(clusters: Clusters, proxmox: Proxmox, stacks: 
   const kept = [...states, ...ofPrograms].flatMap((state) =>
     Object.values(deployedIn(state).release?.published?.fileIds ?? {}),
   );
-  return [...kept, ...(await filesInDrives(clusters, proxmox, ofPrograms))];
+  const { files, isComplete } = await filesInDrives(clusters, proxmox, ofPrograms);
+  if (isComplete) return [...kept, ...files];
+  pulumi.log.warn("boot images of former releases are kept, because the CD drive of a VM cannot be read");
+  return undefined;
 }
 
-async function filesInDrives(clusters: Clusters, { api }: Proxmox, others: readonly State[]): Promise<string[]> {
+async function filesInDrives(
+  clusters: Clusters,
+  { api }: Proxmox,
+  others: readonly State[],
+): ReturnType<typeof filesInDrivesOf> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
   const resources = [...states, ...others].flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
-  return (await filesInDrivesOf(resources, api)).files;
+  return filesInDrivesOf(resources, api);
 }

@@ -124,6 +124,14 @@ describe("clusters that use the stack shared", () => {
     assert.equal(await checked(images, [terracp01]), "keep");
   });
 
+  it("can need any image if the drives cannot be read", async () => {
+    const silent = { call: () => Promise.reject(new Error("timeout")) };
+    assert.equal(
+      await checked((proxmox) => neededFiles(clusters, { ...proxmox, api: silent }, []), [], ["luna"]),
+      undefined,
+    );
+  });
+
   it("keep a host with its own endpoint if a program defines them", async () => {
     const groups = { former: [{ api: { hosts: ["attic"] } }] };
     const check = () => checkUsedGroups({ shared: testShared(), clusters }, groups, ["app"]).then(obey);
@@ -432,7 +440,7 @@ describe("a change of the stack shared", () => {
     "keeps the image of a deployed release",
     async ([all, stacks, file = "local:iso/old.iso"]) => {
       const functions = { "pulumi:pulumi:readStackResourceOutputs": () => ({ outputs: published(file) }) };
-      return (await runMocked(() => neededFiles(all, {}, stacks), {}, "shared", functions)).result;
+      return (await runMocked(() => neededFiles(all, { api }, stacks), {}, "shared", functions)).result;
     },
     [
       [
