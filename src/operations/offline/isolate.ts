@@ -101,10 +101,13 @@ async function deleteBoundPods(node: string, kubectl: Kubectl): Promise<string[]
   return (await Promise.all(deletions)).flat();
 }
 
-/** Returns the offline nodes whose kubelets run, and would undo {@link SetAside}. Empty if Kubernetes is down. */
+/**
+ * Returns the offline nodes whose kubelets run, and would undo {@link SetAside}.
+ * @throws Error if Kubernetes is down
+ */
 export async function reportingNodes(cluster: RunningCluster, isPreview: boolean): Promise<string[]> {
-  const seen = await observe(() => new ClusterTools(cluster).use((tools) => settledNodes(cluster, tools, isPreview)));
-  return seen.isKnown ? reportingIn(cluster, seen.value).map(({ name }) => name) : [];
+  const seen = await new ClusterTools(cluster).use((tools) => settledNodes(cluster, tools, isPreview));
+  return reportingIn(cluster, seen).map(({ name }) => name);
 }
 
 /** Reads the nodes once Kubernetes has noticed offline machines that have just failed. A preview does not wait. */

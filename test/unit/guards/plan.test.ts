@@ -7,6 +7,7 @@ import { types } from "../../../src/model/resource-types.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { rehearsalVariable } from "../../../src/operations/snapshots/rehearsal.ts";
 import { lossFinding } from "../../../src/program/guards/charts/release-refusals.ts";
+import { checkOfflineNodes } from "../../../src/program/guards/nodes/offline-nodes.ts";
 import { checkRepeatedEntries } from "../../../src/program/guards/shared-guards.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
@@ -231,6 +232,18 @@ describe("the guards of a cluster's plan", () => {
       release: { talos: "v1.13.10" },
     }),
   );
+
+  it("offline-nodes warns if it cannot ask Kubernetes before an upgrade", async () => {
+    const settings = { controlPlanes: { count: 5 }, overrides: { xcp03: { offline: true } } };
+    const deployed = deploy(settings);
+    deployed.release = { ...deployed.release, kubernetes: "v1.30.0" };
+    const run = { mode: { kind: "up" }, caller: {} };
+    const found = await checkOfflineNodes({ stack: "x", plan: check(settings).plan, deployed, run, isPreview: false });
+    assert.match(
+      found.map(({ kind, text }) => `${kind}: ${text}`).join("\n"),
+      /^warning: cannot check that the kubelets of the offline nodes have stopped: .*$/,
+    );
+  });
 
   testGuard("secure-boot", /secureBoot/, (secureBoot) => {
     replies.set(/securitystate/, { metadata: { id: "securitystate" }, spec: { secureBoot } });

@@ -3,7 +3,7 @@
 import { correctionHint, orrery, settingsPlace, stackFileCommand } from "../../../config/command-name.ts";
 import type { Canaries } from "../../../model/canaries.ts";
 import type { Versions } from "../../../model/facts.ts";
-import { type Finding, finding, refusals, warnings } from "../../../model/findings.ts";
+import { type Finding, finding, isRefusal, refusals, warnings } from "../../../model/findings.ts";
 import { observe } from "../../../model/observation.ts";
 import type { Located } from "../../../model/observed.ts";
 import { offlineNames, splitOffline } from "../../../model/offline.ts";
@@ -42,7 +42,7 @@ export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
     () => upgradeProblems(context),
     ...returningNodes(context).map((node) => () => returnProblems(node, context)),
   ];
-  if (!isPreview) return refusals(...(await Promise.all(checks.map((check) => check()))).flat());
+  if (!isPreview) return (await Promise.all(checks.map((check) => check()))).flat();
   // Previews often run without access to the nodes.
   const found = await Promise.all(checks.map((check) => observe(() => whileAnswering(check))));
   const doubt = finding.unknown("cannot check the nodes that are or were offline; `up` does", { effects: ["unknown"] });
@@ -51,7 +51,7 @@ export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
     // `up` repeats the checks before its first change, and then waits for a machine that boots.
     ...found.flatMap((problems) =>
       problems.isKnown && problems.value
-        ? problems.value.map((text) => finding.refusal(text, { isProvisional: true }))
+        ? problems.value.map((each) => (isRefusal(each) ? finding.refusal(each.text, { isProvisional: true }) : each))
         : doubt,
     ),
   ];
@@ -67,21 +67,27 @@ function refreshWarnings({ stack, plan, deployed }: Context): Finding[] {
   );
 }
 
-async function upgradeProblems({ plan: { facts }, deployed, isPreview }: Context): Promise<string[]> {
+async function upgradeProblems({ plan: { facts }, deployed, isPreview }: Context): Promise<Finding[]> {
   const changes = (part: keyof Versions) => (deployed.release ?? facts.release)[part] !== facts.release[part];
   const cluster = { ...clusterInState(deployed, facts.name), ...splitOffline(gateNodesOf(facts)) };
   if (!cluster.offline || !(changes("talos") || changes("kubernetes"))) return [];
   const absent = controlPlanesOf(cluster.offline).map(({ name }) => name);
   // An upgrade that has begun can be past the control planes, so the gate decides.
   if (absent.length > 0 && controlPlanesOf(cluster.nodes).length - 1 <= absent.length + 1 && !deployed.upgradingTo) {
-    return [
+    return refusals(
       `cannot upgrade cluster ${facts.name}: without ${absent.join(", ")}, etcd loses its quorum if another control plane stops; ` +
         `keep the previous release until the repair, or until a new control plane has taken the place of an offline one in ${settingsPlace()}`,
-    ];
+    );
   }
-  return (changes("kubernetes") ? await reportingNodes(cluster, isPreview) : []).map(
-    (name) =>
+  if (!changes("kubernetes")) return [];
+  const reporting = await observe(() => reportingNodes(cluster, isPreview));
+  // The upgrade can be the repair of the Kubernetes API, so it is not refused.
+  if (!reporting.isKnown)
+    return warnings(`cannot check that the kubelets of the offline nodes have stopped: ${reporting.reason}`);
+  return reporting.value.map((name) =>
+    finding.refusal(
       `cannot upgrade Kubernetes without the offline node ${name}, because its kubelet runs; power it off, or remove its \`offline\``,
+    ),
   );
 }
 
@@ -95,12 +101,12 @@ function returningNodes({ plan: { facts }, deployed }: Context): GateNode[] {
   });
 }
 
-async function returnProblems(node: GateNode, context: Context): Promise<string[]> {
+async function returnProblems(node: GateNode, context: Context): Promise<Finding[]> {
   const { plan, deployed, canaries, isPreview } = context;
   const { release, name } = plan.facts;
   const next = { ...release, talos: canaries?.nodes.includes(node.name) ? canaries.release.talos : release.talos };
   const obstacle = await returnObstacle(node, next, clusterInState(deployed, name), isPreview ? 0 : bootSeconds);
-  return obstacle ? [`${node.name} cannot return: ${describe(obstacle, node, next, context)}`] : [];
+  return obstacle ? refusals(`${node.name} cannot return: ${describe(obstacle, node, next, context)}`) : [];
 }
 
 function describe(obstacle: ReturnObstacle, node: GateNode, next: Versions, { stack, deployed }: Context): string {
