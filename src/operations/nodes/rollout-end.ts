@@ -230,7 +230,15 @@ export class RolloutEnd {
   private async finishMoves({ options }: EndOperations): Promise<string[]> {
     const { name, nodes } = this.args.facts;
     const [rule, members] = [new ApartRule(this.args.proxmox.of(haHost(nodes)), name), keptApart(nodes)];
-    if (members.length === 0 || !(await rule.isSuspended())) return [];
+    if (members.length === 0) return [];
+    const isSuspended = await observe(() => rule.isSuspended());
+    // The repairs of nodes follow, and must not depend on this request.
+    if (!isSuspended.isKnown)
+      options.log(
+        `cannot check that the rule that keeps the control plane nodes on different hosts is enabled: ${isSuspended.reason}`,
+        { reason: "postponed" },
+      );
+    if (!isSuspended.isKnown || !isSuspended.value) return [];
     if (this.args.isPreview) {
       options.log("the rule that keeps the control plane nodes on different hosts is disabled: `up` enables it");
     } else {

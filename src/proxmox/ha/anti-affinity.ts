@@ -63,16 +63,14 @@ export class ApartRule {
     if ((await this.enforced()).length > count) await this.suspend();
   }
 
+  /** @throws Error if the rule cannot be read */
   async isSuspended(): Promise<boolean> {
     return Boolean((await this.read())?.disable);
   }
 
   /** Enforces a suspended rule for its new members. */
   async resume(members: readonly NodePlan[]): Promise<void> {
-    const rule = await this.api.call<{ disable?: number }>("GET", this.path).catch((error: unknown) => {
-      if (!proxmoxFailedWith(error, "missing-object")) throw error;
-    });
-    if (!rule?.disable) return;
+    if (!(await this.isSuspended())) return;
     await this.api.call("PUT", this.path, { type, resources: members.map(idOf).join(), delete: "disable" });
   }
 
@@ -80,17 +78,20 @@ export class ApartRule {
     return this.api.call("PUT", this.path, { type, disable: "1" });
   }
 
+  /**
+   * Returns the members of an enabled rule, and none if it is unreadable. Most clusters have no rule, and their token
+   * cannot read any. If an unread rule forbids a migration, Proxmox VE refuses it itself.
+   */
   private async enforced(): Promise<string[]> {
-    const rule = await this.read();
-    return rule && !rule.disable ? rule.resources.split(",") : [];
+    const rule = await observe(() => this.read());
+    return rule.isKnown && rule.value && !rule.value.disable ? rule.value.resources.split(",") : [];
   }
 
-  /**
-   * Returns undefined if the rule is missing or unreadable. Most clusters have no rule, and their token cannot read
-   * any. If an unread rule forbids a migration, Proxmox VE refuses it itself.
-   */
-  private async read(): Promise<{ resources: string; disable?: number } | undefined> {
-    const seen = await observe(() => this.api.call<{ resources: string }>("GET", this.path));
-    return seen.isKnown ? seen.value : undefined;
+  /** Returns undefined if the rule does not exist. */
+  private read(): Promise<{ resources: string; disable?: number } | undefined> {
+    return this.api.call<{ resources: string }>("GET", this.path).catch((error: unknown) => {
+      if (!proxmoxFailedWith(error, "missing-object")) throw error;
+      return undefined;
+    });
   }
 }

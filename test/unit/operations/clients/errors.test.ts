@@ -40,5 +40,8 @@ describe("the errors of the clients", () => {
       new ApartRule({ call: () => Promise.reject(new Error(reason)) }, "sol").resume([]);
     await assert.rejects(resume("500 got timeout"), /got timeout/);
     await resume("500 no such ha rule 'orrery-sol_apart'");
+    const unread = new ApartRule({ call: () => Promise.reject(new Error("500 got timeout")) }, "sol");
+    await assert.rejects(unread.isSuspended(), /got timeout/);
+    await unread.allowMove(101, "pve02");
   });
 });
