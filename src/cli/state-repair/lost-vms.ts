@@ -79,7 +79,10 @@ async function requireUsable({ engine, name }: EngineStack, files: StackFiles, d
   const { proxmox } = files.shared;
   const vms = new VmControl(await proxmoxOf(engine, name, proxmox));
   for (const each of decisions) {
-    if (each.action !== "adopt" || (await vms.mayStart(each.guest))) continue;
+    if (each.action !== "adopt") continue;
+    const mayStart = await vms.mayStart(each.guest);
+    // This check only improves the error. Proxmox VE refuses a change without the privilege itself.
+    if (!mayStart.isKnown || mayStart.value) continue;
     const command = needsRealCluster(`pveum pool modify ${proxmox.pool ?? "<pool>"} --vms ${each.guest.vmId}`);
     enforceGuard("lost-vms", `${each.finding}, which the token cannot change; add it to its pool (\`${command}\`)`);
   }

@@ -4,7 +4,7 @@
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm.
  */
 
-import { observe } from "../../model/observation.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { requireWithin, tryUntil } from "../../util/wait.ts";
 import type { ProxmoxApi } from "../api.ts";
 import { type Client, clientOf } from "../group-access.ts";
@@ -78,12 +78,14 @@ export class VmControl {
     return (await this.api.call<{ status: string }>("GET", `${pathOf(vm)}/status/current`)).status !== "stopped";
   }
 
-  /** Returns false if the credentials are known to lack the privilege for starting a VM. */
-  async mayStart({ vmId, host }: KnownVm): Promise<boolean> {
+  /** Returns whether the credentials have the privilege to start a VM. */
+  mayStart({ vmId, host }: KnownVm): Promise<Observation<boolean>> {
     const path = `/vms/${vmId}`;
     const request = `/access/permissions?${new URLSearchParams({ path })}`;
-    const seen = await observe(() => clientOf(this.api, host).call<Record<string, object>>("GET", request));
-    return !seen.isKnown || "VM.PowerMgmt" in (seen.value[path] ?? {});
+    return observe(async () => {
+      const granted = await clientOf(this.api, host).call<Record<string, object>>("GET", request);
+      return "VM.PowerMgmt" in (granted[path] ?? {});
+    });
   }
 
   /** Returns all settings. Unlike `config`, which the provider reads, it tells pending values from applied ones. */

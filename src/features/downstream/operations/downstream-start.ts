@@ -80,8 +80,10 @@ export class DownstreamStart {
   private async startOnce({ node, vm }: ManagedMachine, seconds: number): Promise<void> {
     if (this.started.has(vm.vmId)) return;
     const { vms } = this.hosted;
+    const mayStart = await vms.mayStart(vm);
     // Unlike a host that still boots, this does not pass with time.
-    if (!(await vms.mayStart(vm)) && !(await vms.isRunning(vm))) throw new Error(`cannot be started; ${roleHint}`);
+    if (mayStart.isKnown && !mayStart.value && !(await vms.isRunning(vm)))
+      throw new Error(`cannot be started; ${roleHint}`);
     await this.start(node, seconds);
     this.started.add(vm.vmId);
   }

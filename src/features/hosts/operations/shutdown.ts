@@ -24,7 +24,7 @@ import {
   vmOfNode,
 } from "./hosted-cluster.ts";
 import { machinesManagedBy } from "./managed-machines.ts";
-import { explainRefusal, hasStartPrivilege, roleHint } from "./vm-privileges.ts";
+import { explainRefusal, roleHint } from "./vm-privileges.ts";
 
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */
@@ -167,7 +167,7 @@ class Shutdown extends HostOperation {
     const checks = this.targets.map(async (target) => {
       const { node, vm, tools } = target;
       if (!vm || tools === this.tools || vm.status === "stopped") return;
-      const mayStart = await observe(() => hasStartPrivilege(vms, vm));
+      const mayStart = await vms.mayStart(vm);
       if (!mayStart.isKnown)
         return log(`warning: cannot check whether \`power-on\` can start ${node.name}: ${mayStart.reason}`);
       if (mayStart.value) return;
