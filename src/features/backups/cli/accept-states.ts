@@ -17,7 +17,9 @@ export async function acceptStates(engine: Engine, only?: string): Promise<strin
   for (const name of (await engine.stackNames()).filter((each) => each === (only ?? each))) {
     const stack = await engine.open(name);
     if (!stack || resourcesOf(stack.opened).length === 0) continue;
-    const highest = Math.max(await clusterSerialOf(stack), (await savedVersionOf(engine, name))?.serial ?? 0);
+    const [inCluster, saved] = [await clusterSerialOf(stack), await savedVersionOf(engine, name)];
+    // Saving the new file reports a bucket that does not answer.
+    const highest = Math.max(inCluster, (saved.isKnown && saved.value?.serial) || 0);
     if ((serialOf(stack.opened) ?? highest) >= highest) continue;
     await breakStaleLocks(stack);
     // An import discards the operations of a killed run.

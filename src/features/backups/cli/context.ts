@@ -3,6 +3,7 @@
 import { RefusedError } from "../../../cli/conditions/condition-reader.ts";
 import type { Context } from "../../../cli/context/feature-context.ts";
 import type { EngineStack } from "../../../cli/engine/engine.ts";
+import { printable } from "../../../config/printable.ts";
 import { enforceFindings, refusals } from "../../../model/findings.ts";
 import { readProgress, restoreRecordIn } from "../operations/restore/restore-record.ts";
 import { withGivenKey } from "./recovery-file/destination.ts";
@@ -23,7 +24,15 @@ export default {
 /** @throws RefusedError if the latest recovery file has a later deployment of the same stack */
 async function requireSavedSerial({ engine, name, opened }: EngineStack): Promise<void> {
   const { origin, serial } = versionOf(opened);
-  const saved = serial === undefined ? undefined : await savedVersionOf(engine, name);
-  const isOlder = saved?.origin === origin && (saved?.serial ?? 0) > (serial ?? 0);
+  if (serial === undefined) return;
+  const seen = await savedVersionOf(engine, name);
+  // The command can be the repair of the bucket, so it is not refused.
+  if (!seen.isKnown) {
+    const text = `cannot compare the state of stack ${name} with the latest recovery file, so it can be outdated: ${seen.reason}`;
+    process.stderr.write(`warning: ${printable(text)}\n`);
+    return;
+  }
+  const saved = seen.value;
+  const isOlder = saved?.origin === origin && (saved?.serial ?? 0) > serial;
   enforceFindings("state", refusals(isOlder ? staleText(name) : undefined), RefusedError);
 }

@@ -49,7 +49,7 @@ interface Loss {
 /** Only changes states. @throws UsageError or Error before the first one changes, if a host is not lost */
 export async function forgetHosts(
   request: ForgetRequest,
-  { options }: Terminal,
+  { options, log }: Terminal,
 ): Promise<{ stacks: string[]; vms: string[] }> {
   const { hosts, confirm } = request;
   const { shared, clusters, skipped, problems, stacks } = usableFiles(foldersOf(projectFolder(request), request.lab));
@@ -57,7 +57,7 @@ export async function forgetHosts(
   return withEngine(request, { ...options, skipped, files: { shared, clusters } }, async (engine) => {
     const known = new Set(Object.keys(shared.proxmox.hosts));
     const losses: Loss[] = [];
-    for (const name of new Set([...stacks, ...(await listStacks(engine, timeLimit(undefined))), sharedStack])) {
+    for (const name of new Set([...stacks, ...(await listStacks(engine, timeLimit(undefined), log)), sharedStack])) {
       const stack = await engine.open(name);
       if (!stack) continue;
       const state = await stack.state.read();

@@ -2,7 +2,7 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
-import { bestEffort, optionalDetail } from "../../../model/observation.ts";
+import { bestEffort, observe } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { offlineMembers } from "../../../operations/clients/cluster-tools.ts";
 import { alarmTypes } from "../../../operations/clients/etcd-status.ts";
@@ -12,7 +12,7 @@ import { describePowerLoss, stopVm } from "../../../operations/gate/stop-node.ts
 import { WaveDrain } from "../../../operations/gate/wave-drain.ts";
 import { readEtcdHealth, waitsForNetwork } from "../../../operations/health/health.ts";
 import { canUse, zoneLabel } from "../../../operations/observed/storage/volume-affinity.ts";
-import { type NodeVolumes, readVolumeCopies } from "../../../operations/observed/storage/volume-copies.ts";
+import { readVolumeCopies } from "../../../operations/observed/storage/volume-copies.ts";
 import type { StorageNode } from "../../../operations/observed/storage/volume-types.ts";
 import { shutdownSeconds } from "../../../proxmox/vms/vm-control.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
@@ -104,10 +104,11 @@ export class Evacuation extends HostOperation {
   private async addBudgets(): Promise<void> {
     for (const [{ name }, step] of this.steps) {
       if (step.target !== undefined) continue;
-      const found =
-        (await optionalDetail(
-          this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl, name)),
-        )) ?? [];
+      const seen = await observe(() =>
+        this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl, name)),
+      );
+      if (!seen.isKnown) this.options.log(`warning: cannot check the disruption budgets on ${name}: ${seen.reason}`);
+      const found = seen.isKnown ? seen.value : [];
       const { protections } = splitByProtection(found);
       const budgets = found.map((budget) => budget.name);
       const overridden = budgets.filter((budget) => isOverridden(budget, this.options.overrideBudgets));
@@ -120,8 +121,13 @@ export class Evacuation extends HostOperation {
   /** This only informs the user too. A migrated node keeps its zone label, but leaves the storage of the host behind. */
   private async addUnavailable(): Promise<void> {
     if (this.steps.size === 0) return;
-    const reading = this.tools.use(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl));
-    const { restricted = [], nodes = [] }: Partial<NodeVolumes> = (await optionalDetail(reading)) ?? {};
+    const { cluster, log } = this.options;
+    const seen = await observe(() =>
+      this.tools.use(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl)),
+    );
+    if (!seen.isKnown)
+      return log(`warning: cannot check which volumes of ${cluster.name} become unavailable: ${seen.reason}`);
+    const { restricted = [], nodes = [] } = seen.value;
     const steps = [...this.steps.values()];
     for (const { label, affinity } of restricted) {
       const usable = nodes.filter((node) => node.isReady && canUse(node, affinity));

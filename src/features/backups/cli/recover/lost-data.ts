@@ -70,11 +70,15 @@ export async function lostVolumeWarnings({ request, terminal }: Session, cluster
   const read = async ({ cluster: running, kubeconfig, clusterState }: ClusterCommand): Promise<string[]> => {
     const [text, items] = [await kubeconfig(), backupsIn(clusterState.outputs)?.items];
     const causes = text ? await readLostCausesWith(running, text, { cluster: hintedStack(cluster), items }) : [];
-    return causes.filter(({ state }) => state === "failed").map(describeVolumeCause);
+    // Before its first `up` has finished, a cluster need not answer.
+    return causes
+      .filter(({ state }) => state === "failed" || clusterState.deployed.isBootstrapped)
+      .map(describeVolumeCause);
   };
-  // A cluster can be shut down, or wait for its first `up`.
   const warnings = await observe(() => withStoredCluster(cluster, request, { ...terminal, log() {} }, read));
-  return (warnings.isKnown && warnings.value) || [];
+  return warnings.isKnown
+    ? (warnings.value ?? [])
+    : [`cannot check that its volumes have their data: ${warnings.reason}`];
 }
 
 export function erasedItems({ plan, note }: Running): ErasedItem[] {

@@ -3,7 +3,7 @@
 import type { Engine, EngineStack } from "../../../../cli/engine/engine.ts";
 import { cliWithoutStack, orrery } from "../../../../config/command-name.ts";
 import { enforceFindings, refusals } from "../../../../model/findings.ts";
-import { observe } from "../../../../model/observation.ts";
+import { type Observation, observe } from "../../../../model/observation.ts";
 import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
 import { destinationOf, openRecoveryStore } from "./destination.ts";
 import { latestFile } from "./store.ts";
@@ -26,10 +26,9 @@ function savedVersionsOf(engine: Engine): Promise<Versions> {
   return versions;
 }
 
-/** Returns undefined if the bucket has no state of the stack, or does not answer. */
-export async function savedVersionOf(engine: Engine, stack: string): Promise<Version | undefined> {
-  const versions = await observe(() => savedVersionsOf(engine));
-  return versions.isKnown ? versions.value[stack] : undefined;
+/** The value is undefined if the bucket has no state of the stack. */
+export function savedVersionOf(engine: Engine, stack: string): Promise<Observation<Version | undefined>> {
+  return observe(async () => (await savedVersionsOf(engine))[stack]);
 }
 
 /** An `unknown` age does not stop `up`, which can be the repair of the bucket. Saving the file reports the cause. */
