@@ -16,23 +16,24 @@ export async function downstreamPauses(
   kubeconfig: KubeconfigPath,
   stack: string,
   listed: readonly string[] = [],
-): Promise<string[]> {
+): Promise<{ drift: string[]; failures: string[] }> {
   const { kubectl } = quickManagement("", kubeconfig);
   const [clusters, waits] = await Promise.all([
     observe(() => readClusters(kubectl)),
     observe(() => readWaits(kubectl, listed)),
   ]);
-  if (!clusters.isKnown && !waits.isKnown) return [];
-  const paused = clusters.isKnown
-    ? [...clusters.value].flatMap(([name, object]) => {
-        const cause = pauseOf(object);
-        return cause ? describePause(stack, name, cause) : [];
-      })
-    : [`cannot check whether a downstream cluster is paused: ${clusters.reason}`];
-  const waiting = waits.isKnown
-    ? waits.value.map((wait) => describeWait(stack, wait))
-    : [`cannot check whether a downstream cluster waits for \`up\`: ${waits.reason}`];
-  return [...paused, ...waiting];
+  if (!clusters.isKnown && !waits.isKnown) return { drift: [], failures: [] };
+  const paused = [...(clusters.isKnown ? clusters.value : [])].flatMap(([name, object]) => {
+    const cause = pauseOf(object);
+    return cause ? describePause(stack, name, cause) : [];
+  });
+  return {
+    drift: [...paused, ...(waits.isKnown ? waits.value : []).map((wait) => describeWait(stack, wait))],
+    failures: [
+      ...(clusters.isKnown ? [] : [`cannot check whether a downstream cluster is paused: ${clusters.reason}`]),
+      ...(waits.isKnown ? [] : [`cannot check whether a downstream cluster waits for \`up\`: ${waits.reason}`]),
+    ],
+  };
 }
 
 /** @param kubeconfig path of the management cluster's file */

@@ -31,7 +31,8 @@ export default {
     const { clusters: names } = outputs.downstream as { clusters?: string[] };
     const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
     const { drift, failures } = await downstreamDrift(kubeconfig, stack, Object.fromEntries(deployed));
-    return { drift: [...(await downstreamPauses(kubeconfig, stack, Object.keys(clusters))), ...drift], failures };
+    const pauses = await downstreamPauses(kubeconfig, stack, Object.keys(clusters));
+    return { drift: [...pauses.drift, ...drift], failures: [...failures, ...pauses.failures] };
   },
   async keysOf({ kubectl }, name) {
     const bundle = await readBundle(kubectl, name);

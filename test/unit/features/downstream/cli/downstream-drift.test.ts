@@ -46,10 +46,10 @@ describe("drift of downstream clusters", () => {
       [resourceTypes.controlPlane, /^cannot check whether a downstream cluster waits for `up`: .*forbidden$/],
     ] as const) {
       kubectl.respond = (args) => (args.includes(type) ? new Error("forbidden") : JSON.stringify({ items: [] }));
-      assert.match((await downstreamPauses("kubeconfig", "sol")).join(), expected);
+      assert.match((await downstreamPauses("kubeconfig", "sol")).failures.join(), expected);
     }
     kubectl.respond = () => new Error("connection refused");
-    assert.deepEqual(await downstreamPauses("kubeconfig", "sol"), []);
+    assert.deepEqual(await downstreamPauses("kubeconfig", "sol"), { drift: [], failures: [] });
   });
 
   it("is unknown if Cluster API does not answer", async () => {
