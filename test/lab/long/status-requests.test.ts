@@ -45,8 +45,8 @@ describe("the requests of `status`", function () {
     assert.ok(good.lines.includes("luna: healthy, 1 of 1 nodes ready") && good.requests.length > 10);
     const namesFailure = (line: string): boolean => /injected|does not answer/.test(line);
     const isFinding = (line: string): boolean => /^\s*(problem|warning|unknown|error):|not (ready|joined)/.test(line);
-    // Known gaps: `status` then does not look for lost DNS or NTP servers, or for stray etcd learners.
-    const optional = / (dmesg|logs dns-resolve-cache .*|etcd members)$/;
+    // Known gaps: `status` then does not look for lost DNS or NTP servers.
+    const optional = / (dmesg|logs dns-resolve-cache .*)$/;
 
     const mistakes: string[] = [];
     for (const [index, request] of good.requests.entries()) {
