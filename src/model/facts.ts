@@ -345,7 +345,7 @@ export interface Versions {
   kubernetes: string;
 }
 
-/** A downstream cluster in the state of a stack. */
+/** An add-on's chart in the state of a stack. */
 export interface DeployedChart {
   delivery: string;
   /** The values that run: a refresh can have read them. @default unknown */
@@ -356,6 +356,7 @@ export interface DeployedChart {
   isDropped?: true;
 }
 
+/** A downstream cluster in the state of a stack. */
 export interface DeployedDownstream extends Versions {
   /** Address of its API. */
   vip?: string;
