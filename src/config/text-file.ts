@@ -5,7 +5,7 @@ import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 export const notUtf8 = "is not UTF-8 text; save it as UTF-8";
 
 /** Far more than any of these files needs. Stack files and patches have lower limits, with their own messages. */
-const largestMiB = 64;
+export const largestMiB = 64;
 
 /** Thrown for a file that cannot be read as text, because of its encoding or its size. */
 export class EncodingError extends Error {}

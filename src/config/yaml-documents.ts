@@ -22,7 +22,7 @@ interface Documents {
  * Patches and manifests can have any number of entries. They still need two limits, because the library recurses into
  * each level, and searches all anchors and aliases for each alias.
  */
-const otherFiles: Bounds = { depth: 256, aliases: 10_000 };
+export const otherFiles: Bounds = { depth: 256, aliases: 10_000 };
 
 /** The parser's stack also has the document and a scalar, and the last items of a collection can be comments. */
 const slack = 3;

@@ -2,6 +2,8 @@ import type { z } from "zod";
 import { clusterSchema, sharedSchema } from "../../src/config/index.ts";
 import { limits } from "../../src/config/limits.ts";
 import { largestPatch } from "../../src/config/patch-sources.ts";
+import { largestMiB } from "../../src/config/text-file.ts";
+import { otherFiles } from "../../src/config/yaml-documents.ts";
 import { type Commented, readComments } from "./comments.ts";
 import { type Row, type Section, sectionsOf } from "./schema-sections.ts";
 import { timingsSection } from "./timings-section.ts";
@@ -58,7 +60,7 @@ key without "required". In the tables, \`dns.servers\` is the key \`servers\` of
 Versions can have a \`v\` or none, extensions can be plain names, MAC addresses can have upper case or dashes, and sysctls and labels can be numbers. \`pve03:\` means
 \`pve03: {}\`. A node's name can include a domain, which becomes part of its hostname. YAML that the Pulumi CLI cannot read, such as a line with only a tab, is refused.
 
-A stack file can have ${limits.fileBytes / 2 ** 20} MiB, a value ${limits.valueCharacters / 2 ** 20} MiB, a patch ${largestPatch / 2 ** 20} MiB, a key ${limits.keyCharacters} characters, and an object or list ${limits.entries} entries in at most ${limits.depth} levels. The whole file can have ${limits.aliases} aliases and ${limits.tokens / 1e6} million YAML tokens, which is about 300,000 lines.
+A stack file can have ${limits.fileBytes / 2 ** 20} MiB, a value ${limits.valueCharacters / 2 ** 20} MiB, a patch ${largestPatch / 2 ** 20} MiB, a key ${limits.keyCharacters} characters, and an object or list ${limits.entries} entries in at most ${limits.depth} levels. The whole file can have ${limits.aliases} aliases and ${limits.tokens / 1e6} million YAML tokens, which is about 300,000 lines. A patch or manifest file can have ${otherFiles.aliases} aliases, and any other text file ${largestMiB} MiB.
 
 ## Secrets
 
