@@ -6,6 +6,7 @@ import { Removal } from "../../../../src/operations/nodes/removal.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { address } from "../../parts/talos/helpers.ts";
 import { openRig, type Rig } from "../../parts/talos/operations-rig.ts";
+import { commandOf, type Fault, RequestLog } from "../../support/request-log.ts";
 
 interface Scenario {
   suffix: number;
@@ -13,13 +14,6 @@ interface Scenario {
   hazard?: (rig: Rig) => void;
   /** Whether the hazard only appears during the drain. @default false */
   isLate?: boolean;
-}
-
-/** Fails a command when it is sent for the given time, and also after that if the fault lasts. */
-interface Fault {
-  command: string;
-  time: number;
-  lasts: boolean;
 }
 
 const stepPattern = /\b(cordon|uncordon|drain|kubelet restart|etcd (?:leave|remove-member)|delete node|reset)\b/;
@@ -30,19 +24,12 @@ const excuses: Record<string, RegExp> = { "kubelet restart": /cannot hand over t
 async function remove({ suffix, hazard, isLate }: Scenario, fault?: Fault) {
   const rig = await openRig("v1.13.9", [11, 12, 13, 21]);
   const name = `node${suffix}`;
-  const requests: Omit<Fault, "lasts">[] = [];
+  const log = new RequestLog(fault);
   const steps: string[] = [];
-  let hasFailed = false;
   const { spawn } = childProcess;
   const restore = replaceTools((program, args, options) => {
-    // The first two arguments name the file with the credentials.
-    const command = [program, ...args.slice(2)].join(" ").replace(/\S*\/orrery-\S+/g, "<file>");
-    const time = requests.filter((each) => each.command === command).length + 1;
-    requests.push({ command, time });
-    if (fault?.command === command && (fault.lasts ? time >= fault.time : time === fault.time)) {
-      hasFailed = true;
-      return processOf({ code: 1, stdout: "", stderr: "injected fault" });
-    }
+    const command = commandOf(program, args);
+    if (log.fails(command)) return processOf({ code: 1, stdout: "", stderr: "injected fault" });
     const step = stepPattern.exec(command)?.[1]?.replace(/^etcd .*/, "leave etcd");
     if (step && !steps.includes(step)) steps.push(step);
     if (step === "drain" && isLate) hazard?.(rig);
@@ -55,7 +42,7 @@ async function remove({ suffix, hazard, isLate }: Scenario, fault?: Fault) {
     const result = await observe(() => removal.leave({ name, address: address(suffix), keepsRunning: true }));
     const hasKeptQuorum = rig.lab.records("etcd.quorum").every(({ details }) => details?.quorum);
     const error = result.isKnown ? undefined : result.reason;
-    return { requests, steps, error, warnings: rig.logged, hasFailed, hasKeptQuorum };
+    return { log, steps, error, warnings: rig.logged, hasKeptQuorum };
   } finally {
     restore();
     rig.close();
@@ -67,13 +54,14 @@ type Run = Awaited<ReturnType<typeof remove>>;
 /** Returns what `problemOf` finds in the runs with a fault. */
 async function problemsOf(scenario: Scenario, good: Run, problemOf: (run: Run) => string | false): Promise<string[]> {
   const problems: string[] = [];
-  for (const request of good.requests) {
+  for (const request of good.log.requests) {
     for (const lasts of [false, true]) {
       const run = await remove(scenario, { ...request, lasts });
-      const problem = (!run.hasFailed && "was not sent") || (!run.hasKeptQuorum && "lost the quorum") || problemOf(run);
+      const problem =
+        (!run.log.hasFailed && "was not sent") || (!run.hasKeptQuorum && "lost the quorum") || problemOf(run);
       if (problem) problems.push(`${request.command} (${lasts ? "from" : "at"} ${request.time}): ${problem}`);
       // A lasting fault makes no difference if the command is not sent again.
-      if (!run.requests.some(({ command, time }) => command === request.command && time > request.time)) break;
+      if (!run.log.repeats(request)) break;
     }
   }
   return problems;

@@ -8,6 +8,7 @@ import { RequestError } from "../../../../src/model/request-error.ts";
 import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
 import type { ProxmoxApi } from "../../../../src/proxmox/api.ts";
 import { type HostsRig, openHostsRig } from "../../parts/talos/hosts-rig.ts";
+import { nameOf, type Request, RequestLog } from "../../support/request-log.ts";
 
 interface Scenario {
   /** Prepares the lab. It can return a function that cleans up. */
@@ -21,8 +22,7 @@ interface Scenario {
 }
 
 interface Run {
-  /** Each request, with a number that tells repetitions apart. */
-  requests: string[];
+  sent: RequestLog;
   done: string[];
   errors: string;
   log: string;
@@ -43,17 +43,15 @@ function intercept(rig: HostsRig, receive: (request: string) => void): void {
 }
 
 /** Shuts down a control plane node and a worker in a new lab. @param failing the request that fails @default none */
-async function shutDown({ arrange, check }: Scenario, failing?: string): Promise<Run> {
+async function shutDown({ arrange, check }: Scenario, failing?: Request): Promise<Run> {
   const rig = await openHostsRig();
   const { hosted, vms, logged } = rig;
   hosted.cluster.nodes = hosted.cluster.nodes.filter(({ name }) => nodes.includes(name));
   hosted.progress = hosted.log;
   const cleanUp = await arrange?.(rig);
-  const run: Run = { requests: [], done: [], errors: "", log: "" };
+  const run: Run = { sent: new RequestLog(failing), done: [], errors: "", log: "" };
   intercept(rig, (request) => {
-    const numbered = `${request} #${run.requests.filter((each) => each.startsWith(`${request} #`)).length + 1}`;
-    run.requests.push(numbered);
-    if (numbered === failing) throw new RequestError("injected fault", { status: 500 });
+    if (run.sent.fails(request)) throw new RequestError("injected fault", { status: 500 });
   });
   try {
     const first = { inventory: await inventoryFor([hosted], vms) };
@@ -71,7 +69,9 @@ async function shutDown({ arrange, check }: Scenario, failing?: string): Promise
     }
     check(run, rig);
   } catch (error) {
-    assert.fail(`after failing ${failing ?? "nothing"}: ${messageOf(error)}\n${run.errors}\n${run.log}`);
+    assert.fail(
+      `after failing ${failing ? nameOf(failing) : "nothing"}: ${messageOf(error)}\n${run.errors}\n${run.log}`,
+    );
   } finally {
     await cleanUp?.();
     rig.close();
@@ -163,12 +163,12 @@ const scenarios: Record<string, Scenario> = {
 describe("`shutdown`, if any one of its requests fails, stops, warns or still", () => {
   for (const [name, scenario] of Object.entries(scenarios)) {
     it(name, async () => {
-      const { requests, errors } = await shutDown(scenario);
+      const { sent, errors } = await shutDown(scenario);
       assert.match(errors, scenario.expected);
-      const selected = requests.filter((request) => scenario.only?.test(request) ?? true);
+      const selected = sent.requests.filter((request) => scenario.only?.test(nameOf(request)) ?? true);
       assert.notEqual(selected.length, 0);
       for (const request of selected) {
-        assert.ok((await shutDown(scenario, request)).requests.includes(request), `${request} was not sent again`);
+        assert.ok((await shutDown(scenario, request)).sent.hasFailed, `${nameOf(request)} was not sent again`);
       }
     });
   }
