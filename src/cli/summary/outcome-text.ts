@@ -102,7 +102,7 @@ function headline(outcome: RunOutcome, stack: StackOutcome): string {
   const seconds = duration(stack.seconds);
   const { failure, result } = stack;
   if (isRefused(stack) && (!failure || hasPlan(stack))) {
-    return refusedHeadline(stack, hasPlan(stack) ? describeChanges(stack) : undefined);
+    return refusedHeadline(stack, hasPlan(stack) ? describeChanges({ ...stack, result: "planned" }) : undefined);
   }
   if (isRefused(stack) && failure?.state === untouched) return `${refusedHeadline(stack)}; ${untouched}`;
   switch (result) {

@@ -5,6 +5,7 @@ import { renderOutcome } from "../../../../src/cli/summary/outcome-text.ts";
 import { orrery } from "../../../../src/config/command-name.ts";
 import { describeChange, describeUpgrade } from "../../../../src/model/effects.ts";
 import { types } from "../../../../src/model/resource-types.ts";
+import { viewOf } from "../../../../src/program/summary/comparison.ts";
 
 function textOf(...parts: Partial<StackOutcome>[]): string {
   const stacks = parts.map((part) => ({ ...emptyOutcome("x"), ...part }));
@@ -34,6 +35,14 @@ describe("the findings in a summary", () => {
       "next steps:",
       `  resolve each refusal, then: ${orrery("preview x")}`,
     ]);
+  });
+
+  it("count the changes of a refused preview that has failed as planned", () => {
+    const failure = { during: "planning", interrupted: false, causes: [], state: "nothing was changed", next: "" };
+    const changes = [{ urn, operation: "delete" as const, properties: [] }];
+    const comparison = { before: viewOf({}), after: viewOf({}) };
+    const text = textOf({ result: "failed", comparison, changes, failure, refusals: [reason] });
+    assert.match(text, /^x: the change is refused \(1 to delete\)/);
   });
 
   it("name the reason of a refused change or upgrade once", () => {
