@@ -1,6 +1,6 @@
 import { rolloutSetting } from "../../config/rollout.ts";
 import { meaningOf } from "../../model/effects.ts";
-import { optionalDetail } from "../../model/observation.ts";
+import { observe } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import {
@@ -13,21 +13,28 @@ import {
 
 /** Names in a preview the disruption budgets that drains would wait for, each one once. */
 export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | "overrideBudgets" | "log">> {
-  private budgets?: Promise<Budget[] | undefined>;
+  private budgets?: Promise<Budget[]>;
   private readonly named = new Set<Budget>();
 
   /** @param drained names of nodes that `up` drains */
   async warn(drained: readonly string[]): Promise<void> {
     if (drained.length === 0) return;
-    // Previews often run without access to the cluster. They still show the drain, which obeys the budgets in `up`.
-    this.budgets ??= optionalDetail(
-      whileAnswering(() => this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl))),
-    );
-    const found = ((await this.budgets) ?? []).filter(
+    this.budgets ??= this.read();
+    const found = (await this.budgets).filter(
       (budget) => !this.named.has(budget) && budget.nodes.some((node) => drained.includes(node)),
     );
     for (const budget of found) this.named.add(budget);
     warnOfBudgets(found, this.options);
+  }
+
+  /** Only warns about a failure, because the drain in `up` obeys the budgets anyway. */
+  private async read(): Promise<Budget[]> {
+    const seen = await whileAnswering(() =>
+      observe(() => this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl))),
+    );
+    if (seen?.isKnown === false)
+      this.options.log(`cannot check whether a disruption budget blocks a drain: ${seen.reason}`);
+    return seen?.isKnown ? seen.value : [];
   }
 }
 
