@@ -29,14 +29,18 @@ interface PendingVm extends VmAddress {
 /** Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart. */
 const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpci|net|scsi|usb)\d+)$/;
 
-/** Skips VMs that cannot be read, and those of hosts in maintenance. */
+/**
+ * Skips VMs that cannot be read, and those of hosts in maintenance.
+ * @param onUnknown receives each node whose VM cannot be read
+ */
 export async function findPendingVms(
   vms: VmControl,
   nodes: readonly PlannedNode[],
   deployed: Deployed | undefined,
+  onUnknown?: (node: string, reason: string) => void,
 ): Promise<PendingVm[]> {
-  const found = (await ownVmsOf(vms.api, nodes, deployed)).map(
-    async ({ node: { name, vm }, guest }): Promise<PendingVm[]> => {
+  const found = (await ownVmsOf(vms.api, nodes, deployed, onUnknown)).map(async ({ node: { name, vm }, guest }) => {
+    const seen = await observe(async (): Promise<PendingVm[]> => {
       const settings = await vms.settings(guest);
       const keys = pendingKeys(settings);
       if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
@@ -45,10 +49,11 @@ export async function findPendingVms(
       const danger = pendingUuidProblem(guest, settings);
       const isRestarted = hasAgent && !vm?.isImported && !danger && keys.some((key) => ownKeys.test(key));
       return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted, ...(danger && { danger }) }];
-    },
-  );
-  const seen = await Promise.all(found.map((each) => observe(() => each)));
-  return seen.flatMap((each) => (each.isKnown ? each.value : []));
+    });
+    if (!seen.isKnown) onUnknown?.(name, seen.reason);
+    return seen.isKnown ? seen.value : [];
+  });
+  return (await Promise.all(found)).flat();
 }
 
 export function describePending({ node, keys, isRestarted, danger }: PendingVm, stack: string): string {

@@ -209,7 +209,11 @@ export class RolloutEnd {
     const vms = new VmControl(this.args.proxmox);
     const { facts, deployed } = this.args;
     const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed.nodes.get(name)?.live);
-    const pending = await findPendingVms(vms, existing, deployed);
+    const pending = await findPendingVms(vms, existing, deployed, (node, reason) => {
+      // An offline host has its own warning.
+      if (this.args.isPreview && !deployed.nodes.get(node)?.live?.isOffline)
+        options.log(`cannot check whether \`up\` must restart the VM of ${node} for pending changes: ${reason}`);
+    });
     for (const vm of pending) {
       const isDue = vm.isRestarted && !this.args.isPreview;
       if (isDue) await this.args.repairs.requireUpdate();

@@ -3,24 +3,31 @@
 import type { Deployed } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import type { Client } from "../../proxmox/group-access.ts";
-import { identifyVms, ownVm } from "../../proxmox/vms/identify-vms.ts";
+import { identifyVms } from "../../proxmox/vms/identify-vms.ts";
 import type { ListedGuest } from "../../proxmox/vms/vm-inventory.ts";
+import { ownershipOf } from "../../proxmox/vms/vm-ownership.ts";
 import { type PlannedNode, plannedClaim } from "./vm-claims.ts";
 
-/** Returns the nodes' VMs, except any that can't be proven to be ours now, or that `maintain` has stopped or moved. */
+/**
+ * Returns the nodes' VMs, except any that can't be proven to be ours now, or that `maintain` has stopped or moved.
+ * @param onUnknown receives each node whose VM cannot be read
+ */
 export async function ownVmsOf<Node extends PlannedNode>(
   api: Client,
   nodes: readonly Node[],
   deployed: Deployed | undefined,
+  onUnknown?: (node: string, reason: string) => void,
 ): Promise<{ node: Node; guest: ListedGuest }[]> {
   // No caller looks for a missing VM under another ID.
   const claims = nodes.flatMap((node) => {
     const claim = plannedClaim(deployed, node);
     return claim ? { ...claim, isNew: true as const, node } : [];
   });
-  const seen = claims.length > 0 ? await observe(() => identifyVms(api, claims)) : undefined;
+  if (claims.length === 0) return [];
+  const seen = await observe(() => identifyVms(api, claims));
   return claims.flatMap((claim) => {
-    const guest = seen?.isKnown ? ownVm(seen.value, claim) : undefined;
-    return guest && !guest.maintainedHost ? { node: claim.node, guest } : [];
+    const found = seen.isKnown ? ownershipOf(claim, seen.value) : { kind: "unknown" as const, reason: seen.reason };
+    if (found.kind === "unknown") onUnknown?.(claim.node.name, found.reason);
+    return found.kind === "own" && !found.guest.maintainedHost ? { node: claim.node, guest: found.guest } : [];
   });
 }
