@@ -85,7 +85,7 @@ const planGuards = {
   "used-objects": checkReferences,
   storage: checkStorage,
   disks: checkDisks,
-  // A preview reports the disk, or this refusal, with the step of each node.
+  // Skip this in a preview, which reports the installation disk, or this refusal, with the step of each node.
   "install-disks": ({ plan, deployed, isPreview }) =>
     isPreview || isMocked() ? [] : checkInstallDisks(plan.facts, deployed),
   "user-volumes": ({ plan, deployed }) => checkUserVolumes(plan, deployed),
@@ -122,13 +122,13 @@ async function findingsOf(name: Name, context: GuardContext, releases: ReleaseGu
 
 /**
  * Asks all guards, and fails the run with all refusals.
- * @returns the check that is left, if any
+ * @returns the check of charts that must wait for the user's `compose` function, if any
  */
 export async function checkPlan(kind: RunKind, context: CheckContext): Promise<ComposedCheck | undefined> {
   const verdicts = new PlanVerdicts(context.stack, context);
   const releases = new ReleaseGuard(context.stack, context.plan, context.deployed, context.run.folder);
   for (const name of guardsOf(kind)) {
-    // A refused update must not reach the last guards.
+    // Fail now if a guard has refused, before VMs are started or charts are rendered.
     if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
     await verdicts.ask(name, () => findingsOf(name, context, releases));
     // Stop after a refusal by one of these two guards, because the others would query the wrong cluster, or a stopped
@@ -159,7 +159,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 
 /**
  * Checks that the state matches the running cluster. Findings from the nodes take precedence, because they say more
- * than the serial.
+ * than the serial number of the deployment.
  */
 async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Promise<Finding[]> {
   const [ofNodes, ofSerial] = await Promise.all([
@@ -169,7 +169,10 @@ async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Pro
   return ofNodes.length > 0 ? ofNodes : ofSerial;
 }
 
-/** Refuses a run with open decisions. A repair only warns, because it must not wait for them. */
+/**
+ * Refuses a run with open decisions: risks that the user must fix, or accept in the stack file. A repair only warns,
+ * because it must not wait for them.
+ */
 async function checkDecisions(context: GuardContext): Promise<Finding[]> {
   const { stack, plan, run } = context;
   const unknowns: Finding[] = [];
@@ -189,7 +192,8 @@ function placementProblem({ run, plan, deployed }: GuardContext): string | undef
 
 function checkRemovedVms({ plan, deployed, owned }: GuardContext): Finding[] {
   const ofHosts = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
-  // A program can create further clusters, whose nodes are not in this plan.
+  // With several clusters in one program, no VM counts as removed, because the other clusters' nodes are not in this
+  // plan.
   const leaving = deployed.clusterNames.length > 1 ? [] : removedVms(owned, plan);
   return [...ofHosts, ...refusals(...leaving.map((vm) => unprovenProblem(vm, "deleted")))];
 }

@@ -1,4 +1,7 @@
-/** Applies the table of conditions to a run of the program, whichever tool has started it. */
+/**
+ * Refuses the actions that a cluster's current condition forbids, such as an upgrade during a shutdown or a rotation of
+ * certificate authorities. It runs in the program, so it also applies to plain Pulumi.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
@@ -52,23 +55,30 @@ export class ConditionGuard {
     const deployed = deployedIn(this.state);
     this.read(deployed);
     if (!this.problemOf(intent)) return;
-    // The refusal must also name a shutdown or a maintenance that prevents its way out.
+    // Also read from the VMs whether a shutdown or a host maintenance is in progress. The refusal must name those too,
+    // because they can block the command that it recommends.
     const marked = await observe(async () => withCurrentMarks(deployed, vms, await vms.inventory()));
     this.read(marked.isKnown ? marked.value : deployed);
     this.require(intent);
   }
 
-  /** Plain `pulumi destroy` only shows in the hook of the first deletion, which calls this. */
+  /**
+   * Why a destroy is refused, if it is. The hook of the first deletion reads this, because the program cannot detect a
+   * plain `pulumi destroy` earlier.
+   */
   get destroyProblem(): string | undefined {
     return this.problemOf(["destroy"]);
   }
 
-  /** Only the nodes show that one of them is behind the release. */
+  /**
+   * Why an upgrade is refused, if it is. This covers upgrades that the plan does not show, because only a node can tell
+   * that it runs an older version.
+   */
   get upgradeProblem(): string | undefined {
     return this.problemOf(["upgrade"]);
   }
 
-  /** Checks what the plan shows. */
+  /** Refuses the actions that are already visible in the plan, if a condition forbids them. */
   check(plan: Plan, deployed: Observed): Finding[] {
     this.read(deployed);
     const intents: Intent[] = this.mode.kind === "destroy" ? [["destroy"]] : this.intentsOf(plan, deployed);
@@ -91,10 +101,13 @@ export class ConditionGuard {
     if (problem) throw new pulumi.RunError(problem);
   }
 
-  /** No hook can be added to a resource that leaves the plan, and an upgrade counts as begun before any hook. */
+  /**
+   * Returns the actions that must be checked up front. Hooks cannot check them: none can be added to a resource that
+   * leaves the plan, and an upgrade counts as begun before any hook runs.
+   */
   private intentsOf({ facts, addons, canaries }: Plan, deployed: Deployed): Intent[] {
     const { nodes, release, upgradingTo } = deployed;
-    // A state can have only some of the settings, for example after a first `up` that has failed.
+    // Only compare the settings that the state has. Some can be missing, for example after a failed first `up`.
     const differs = (key: (typeof systemKeys)[number]) =>
       release?.[key] !== undefined && !isDeepStrictEqual(release[key], JSON.parse(JSON.stringify(facts.release[key])));
     const isUpgrade =
@@ -112,7 +125,7 @@ export class ConditionGuard {
     return intents;
   }
 
-  /** Adds hooks for the changes that only the engine finds. Must follow {@link check}. */
+  /** Adds hooks for the changes that only Pulumi's diff finds. Must follow {@link check}. */
   guardResources({ nodes }: Observed): void {
     if (this.mode.kind === "destroy" || !this.conditions.some(({ stopped }) => stopped)) return;
     const intentOf = ({ type, name, urn }: Step): Intent => {

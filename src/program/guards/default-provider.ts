@@ -6,8 +6,8 @@ import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 
 /**
- * Refuses a new Kubernetes object without a provider. Pulumi would create it in the cluster that the user has last worked
- * with, unless the stack's configuration selects one. An object in the state only gets a warning, because another
+ * Refuses a new Kubernetes object without a provider. Pulumi would create it in the current context of the user's
+ * kubeconfig, unless the stack's configuration selects one. An object in the state only gets a warning, because another
  * provider would replace it.
  * @returns a function that waits for the checks of the objects so far
  */
@@ -24,7 +24,8 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
     if (resource.getProvider(type)) return;
     const problem = `${type.split(":").at(-1)} ${name} has no provider, so it goes to the current context of your kubeconfig, which can be another cluster; pass \`provider: platform.kubernetes\`, where \`platform\` is your PlatformAddons or Cluster, or set \`kubernetes:context\` in the stack's configuration`;
     const isStored = Object.entries(state).some(([urn, each]) => each.type === type && nameOf(urn) === name);
-    // After a program has returned, the SDK prints the stack trace of every error.
+    // Replace the stack trace with the message, because the SDK prints the trace of every error after the program has
+    // returned.
     if (!isStored) throw Object.assign(new pulumi.RunError(problem), { stack: problem });
     if (!hasWarned) void pulumi.log.warn(problem);
     hasWarned = true;
@@ -34,11 +35,11 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
     // The SDK passes `urn` for a reference to a registered resource, such as an object in the outputs of a chart.
     if (opts.urn) return undefined;
     if (!isOfFamily(type, "kubernetes") || opts.provider || opts.parent?.getProvider(type)) return undefined;
-    // A hook would be too late, because the engine calls the provider first.
+    // Hold the resource back through `dependsOn`. A hook would be too late, because Pulumi calls the provider first.
     const checked = check(args);
     checks.push(checked);
     const dependsOn = checked.then(() => opts.dependsOn ?? []);
-    // The SDK only awaits `dependsOn` once the resource is no longer held back.
+    // Avoid an unhandled rejection: the SDK can await `dependsOn` later than the check fails.
     awaitedLater(dependsOn);
     return { props, opts: { ...opts, dependsOn: dependsOn as pulumi.ResourceOptions["dependsOn"] } };
   });

@@ -13,12 +13,15 @@ import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, whenKnown } from "../../operations/hooks/hooks.ts";
 
 interface LateCheck {
-  /** Also a part of the name of the hook. */
+  /** Name of the guard, which also becomes a part of the hook's name. */
   name: GuardName;
   event: "beforeCreate" | "beforeUpdate";
   /** Selects the resources of Kubernetes that wait for the result. */
   appliesTo: (urn: string) => boolean;
-  /** Runs once, with the kubeconfig of the provider. No check follows, so an unknown refuses the step. */
+  /**
+   * Runs once, with the kubeconfig of the provider. No later check follows, so a finding of the kind `unknown` also
+   * refuses the step.
+   */
   check: (kubeconfig: KubeconfigText) => Promise<Finding[]>;
 }
 

@@ -1,4 +1,7 @@
-/** A feature's part of the core's checks of a plan. `orrery validate` loads it, so it must not load Pulumi's SDK. */
+/**
+ * The functions with which an optional feature (see src/features) extends the checks of a cluster's plan.
+ * `orrery validate` loads this file, so it must not load Pulumi's SDK.
+ */
 import type { Footprint } from "../../addons/ownership/footprints.ts";
 import { featureParts } from "../../features.ts";
 import type { Decision } from "../../model/decisions.ts";
@@ -21,11 +24,16 @@ export interface Found {
   guests: Guest[];
   deployed: Observed;
   unfinished: readonly UnfinishedVm[];
-  /** Why the cluster keeps its release; undefined if it gets the published one. */
+  /**
+   * Why the cluster keeps its current versions; undefined if it gets the release that the stack `shared` has published.
+   */
   heldBecause: Warning | undefined;
 }
 
-/** @param inGit objects of the last rendering, if the repository has the earlier settings */
+/**
+ * Finds changes that would harm the running cluster.
+ * @param inGit objects that `render` last wrote to Git, if the repository has the earlier settings
+ */
 export type HazardCheck = (
   plan: ClusterPlan,
   deployed: Deployed,
@@ -40,7 +48,7 @@ export interface Checks {
   systems?(plan: ClusterPlan): [cluster: string, system: DeployedDownstream | undefined][];
   /** Returns the storages in which managed clusters create volumes with a token of the stack, each with its hosts. */
   volumeStorages?(plan: ClusterPlan): { storage: string; hosts: string[] }[];
-  /** Returns the open decisions about its own tokens and storages, which only Proxmox VE can reveal. */
+  /** Returns the risks of the feature's tokens and storages that the user must fix or accept. It asks Proxmox VE. */
   storageDecisions?(api: Client, plan: ClusterPlan, warn: (text: string) => void): Promise<Decision[]>;
   /** Returns what the run creates in the stack's cluster for the first time, which another tool may own. */
   newFootprints?(plan: ClusterPlan, deployed: Pick<Deployed, "resources">): Footprint[];
@@ -53,9 +61,12 @@ export interface Checks {
   hazards?: Record<string, HazardCheck>;
   /** The hazard checks that also run before files are written to Git. */
   renderedHazards?: Record<string, HazardCheck>;
-  /** Returns its warnings for `preview`, `up` and `validate`, which follow those of the core. */
+  /** Returns the feature's warnings for `preview`, `up` and `validate`, which follow those of the core. */
   warnings?(plan: ClusterPlan, found: Found): (string | Warning)[];
-  /** Says whether a fix changes its objects, by the fix's key in src/program/fixes/fixes.ts. */
+  /**
+   * Says whether a correction in a newer Orrery (a "fix") changes the feature's objects, by the fix's key in
+   * src/program/fixes/fixes.ts.
+   */
   fixes?: Record<string, (plan: ClusterPlan) => boolean>;
 }
 

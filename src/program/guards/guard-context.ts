@@ -24,21 +24,21 @@ export interface CheckContext {
   guests: StackInputs["guests"];
   owned: StackInputs["owned"];
   published: SharedFacts;
-  /** The outputs of the stack `shared`. `published` differs while the cluster keeps its release. */
+  /** The outputs of the stack `shared`. `published` differs from them while the cluster postpones a new release. */
   available: SharedFacts;
   canaries?: PlannedCanaries;
-  /** Why the cluster keeps its current release. */
+  /** Why the cluster keeps its current release (its set of versions). */
   heldBecause?: Warning;
   releases?: ForcedReleases;
   warn: WarningLog;
 }
 
-/** A guard returns its warnings as findings. */
+/** The context without `warn`, because a guard returns its warnings as findings. */
 export type GuardContext = Omit<CheckContext, "warn">;
 
 /**
- * Finishes the checks that depend on whether `compose` adds resources.
- * Must be called after the function `compose`, and before its resources can change.
+ * Finishes the checks that depend on whether the user's function `compose` adds resources. Must be called after the
+ * function `compose`, and before its resources can change.
  */
 export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
 

@@ -1,4 +1,7 @@
-/** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
+/**
+ * Refuses changes whose harm depends on the running cluster ("hazards"). Each check only queries the cluster if the
+ * plan can cause that harm.
+ */
 
 import { isNetworkObject } from "../../addons/plan/network-installers.ts";
 import { describe } from "../../config/index.ts";
@@ -62,7 +65,10 @@ export async function checkLiveHazards(
   return findingsOf(stack, all, (check) => check(plan, deployed, live));
 }
 
-/** Runs the checks whose earlier settings only the repository shows. @param inGit objects of the last rendering */
+/**
+ * Runs the checks whose earlier settings only the repository shows.
+ * @param inGit objects that `render` last wrote to Git
+ */
 export async function checkRenderedHazards(
   plan: ClusterPlan,
   deployed: Deployed,

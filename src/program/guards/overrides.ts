@@ -7,7 +7,10 @@ import type { State } from "../../operations/hooks/read-state.ts";
 import { pendingRisks } from "../plan/guards/one-run-risks.ts";
 import { storedGuardSettings } from "../read/guard-settings.ts";
 
-/** Lists the overrides in a preview of plain Pulumi, and returns the settings that `up` must store. */
+/**
+ * Lists the settings that override a guard, such as `allowDataLoss`, in a preview of plain Pulumi. Returns the settings
+ * of the guards that `up` must store in the state.
+ */
 export function reportOverrides(
   config: ClusterConfig | SharedConfig,
   state: State,

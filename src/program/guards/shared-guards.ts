@@ -17,7 +17,7 @@ import { checkForeignController } from "./shared/foreign-controller.ts";
 import { sdnRemovalProblem } from "./shared/foreign-users.ts";
 import { extensionHazards, repeatedDevices } from "./shared/repeated-entries.ts";
 
-/** @param stacks all cluster stacks with a file */
+/** Runs the guards, and fails the run if one refuses. @param stacks all cluster stacks with a file */
 export async function checkSharedPlan(
   files: StackFiles,
   stacks: readonly string[],
@@ -42,7 +42,11 @@ export async function checkSharedPlan(
   await verdicts.enforce();
 }
 
-/** Refuses new mistakes in the extensions of releases, and warns of all others. @param published by the last `up` */
+/**
+ * Refuses new mistakes in the Talos extensions of releases. Warns of mistakes that are already deployed, and of
+ * repeated devices.
+ * @param published the releases of the last `up`
+ */
 export async function checkRepeatedEntries(
   config: SharedConfig,
   published: SharedConfig["releases"] = {},

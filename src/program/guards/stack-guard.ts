@@ -1,4 +1,7 @@
-/** Surrounds the resources of a stack: the preflight comes before the first, and the deletion guard after the last. */
+/**
+ * Surrounds the resources of a stack with two safeguards. The preflight checks an update before its first change. The
+ * deletion guard is a resource that follows all others, so that a destroy deletes it first, and its hook can refuse.
+ */
 
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
@@ -28,7 +31,7 @@ interface Protection {
   destroyProblem: () => Promise<string | undefined>;
   /** Returns whether Pulumi protects the deletion guard as well, once the resources are constructed. */
   protect: () => boolean;
-  /** Returns further outputs of the deletion guard, at the same time. */
+  /** Returns further outputs to store in the deletion guard, once the resources are constructed. */
   record: () => Outputs;
   /** Returns the outputs of a run that leaves out some resources. */
   keptOutputs: (planned: Outputs) => Outputs;
@@ -101,11 +104,13 @@ async function withDeletionGuard(
   deployed: DeployedStack,
   keepsOutputs: boolean,
 ): Promise<Outputs> {
-  // Nothing can be registered after the nodes have changed, because the engine may have stopped in the meantime.
+  // Register the deletion guard without waiting for these outputs. Once the nodes have changed, Pulumi may have
+  // stopped, and would accept no further resource.
   const all = Promise.resolve(nodeChanges as Outputs | undefined)
     .then((late) => ({ ...others, ...late }))
     .then((planned) => (keepsOutputs ? keptOutputs(planned) : planned));
-  // An own program has its own outputs, and the next run needs those of the cluster.
+  // A user's own program has its own stack outputs, so store the cluster's outputs in the deletion guard for the next
+  // run.
   const ofCluster =
     own && observe(() => all).then((seen) => recordOf(seen.isKnown ? seen.value : clusterOutputsIn(state)));
   const ofProtection = further();

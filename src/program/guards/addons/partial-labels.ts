@@ -1,6 +1,6 @@
 /**
- * Warns about a label that has no effect because its add-on also needs a second label. Installing the add-on anyway
- * would change deployed clusters: enabling monitoring replaces downstream control planes.
+ * Warns about a label that has no effect because its add-on also needs a second label. Orrery only warns, because
+ * installing the add-on anyway would change deployed clusters: enabling monitoring replaces downstream control planes.
  */
 
 import { mergeAddons } from "../../../addons/merge.ts";

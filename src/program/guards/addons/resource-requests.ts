@@ -8,7 +8,8 @@ type Demand = PodRequests & { addon: string };
 type Resource = keyof Requests;
 
 /**
- * Talos' reservation, the kubelet's threshold for evictions, and the requests of the static pods.
+ * The resources of a node that add-ons cannot use: Talos' reservation, the kubelet's threshold for evictions, and the
+ * requests of the static pods.
  * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/constants (`KubeletSystemReserved`),
  * internal/app/machined/pkg/controllers/k8s.
  */
@@ -22,7 +23,7 @@ const usable: Requests = { memoryMiB: 0.98, cores: 1 };
 
 export function fitWarnings(addons: readonly AddonPlan[], facts: ClusterFacts): string[] {
   const demands = addons.flatMap((each) => requestsOfAddon(each, facts).map((pods) => ({ ...pods, addon: each.name })));
-  // Chart values can tolerate the taints of workers.
+  // Count all workers, even tainted ones, because chart values can tolerate their taints.
   const nodes = facts.nodes.filter(
     (node) => node.role === "worker" || acceptsPods(facts, node) || demands.some((each) => podsOn(each, node) > 0),
   );

@@ -5,7 +5,7 @@ import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
  * Warns about deployed add-ons that have not started. Only the `up` that installs an add-on waits for its start. Later
- * ones must be able to repair or remove it, so they warn.
+ * runs only warn, because they must be able to repair or remove the add-on.
  */
 export async function unstartedWarnings({ addons, facts }: ClusterPlan, deployed: Deployed): Promise<string[]> {
   const warnings = addons.map(async ({ name, namespace }) => {

@@ -1,6 +1,6 @@
 /**
- * Decides which of the cluster's objections to a chart refuse the update.
- * An error with which the cluster has answered is a refusal, unless something earlier in the run can change the answer.
+ * Decides which errors from the preliminary check of a chart against the cluster ("objections") refuse the update. An
+ * objection is final, and becomes a refusal, unless an earlier step of the same run can remove its cause.
  */
 import { waitsFor } from "../../../addons/plan/order.ts";
 import type { ChartObject } from "../../../model/chart-changes.ts";
@@ -12,13 +12,13 @@ import type { CheckedRelease, Objection } from "./release-check.ts";
 export interface RunChange {
   /** Name of the downstream cluster. @default the stack's own cluster */
   cluster?: string;
-  /** @default it can precede every add-on */
+  /** The add-on that makes the change. @default the change can precede every add-on */
   addon?: string;
-  /** Its place within the add-on. A `hook` runs before Helm applies the chart. */
+  /** When the change happens, relative to the add-on's chart. A `hook` runs before Helm applies the chart. */
   stage: "before" | "hook" | "chart" | "after";
-  /** @default it can change any object */
+  /** The changed object. @default any object can change */
   object?: ChartObject;
-  /** @default false */
+  /** Whether the change only makes more kinds available in the API. @default false */
   onlyAddsKinds?: boolean;
 }
 
@@ -54,8 +54,8 @@ function changesOf({ release, changes, isComplete, objections = [], firstHooks =
 }
 
 function isFinal(objection: Objection, release: PlannedRelease, changes: readonly RunChange[]): boolean {
-  // A commit can contain any other change. Argo CD, Flux and Sveltos also retry, so that even a deletion at the end of
-  // the run, or an object that a controller creates later, can help.
+  // Keep the objection open for a chart from Git, because the commit can contain any other change. Argo CD, Flux and
+  // Sveltos also retry, so a deletion at the end of the run, or an object that a controller creates later, can help.
   if (release.source === "git" || (release.source === "object" && objection.reads !== "rules")) return false;
   return !changes.some((change) => canPrecede(change, release, objection) && canResolve(change, release, objection));
 }
@@ -64,7 +64,8 @@ function canPrecede({ cluster, addon, stage }: RunChange, release: PlannedReleas
   if (cluster !== release.cluster) return false;
   if (addon === undefined || release.source !== "release") return true;
   if (addon !== release.name) return !waitsFor(addon, release.name, release.neighbors);
-  // Helm renders the chart and resolves its kinds before it applies anything.
+  // Helm renders the chart and resolves its kinds before it applies anything, so the chart's own objects cannot resolve
+  // an error about the whole chart.
   return stage === "before" || (stage !== "after" && object !== undefined);
 }
 
@@ -85,7 +86,7 @@ function canResolve(change: RunChange, release: PlannedRelease, { reads, object:
   if (reads === "kinds") return !object || (isOfChart && object.kind === "CustomResourceDefinition");
   if (!object || !rejected || (stage === "hook" && /^(Job|Pod)$/.test(object.kind))) return true;
   if (object.kind === "Namespace") return object.name === rejected.namespace;
-  // An operator can update its CRDs when it starts, which helps a delivery that retries.
+  // An operator can update its CRDs when it starts, which helps if Argo CD, Flux or Sveltos retries the chart.
   const canRedefine = object.kind === "CustomResourceDefinition" || (isOfChart && release.source !== "release");
   return rules.test(object.kind) || (canRedefine && !isBuiltIn({ ...rejected, metadata: rejected }));
 }

@@ -1,4 +1,4 @@
-/** Refuses versions that a running chart cannot change to, and those that do not work. */
+/** Refuses unsupported upgrades and downgrades of running charts, and chart versions that are known not to work. */
 
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../../addons/addon.ts";
@@ -56,12 +56,15 @@ type Candidates = (string | undefined)[];
 /** Returns the deployed objects or files of the stack's own cluster, or of all its downstream clusters. */
 type Contents = (isDownstream: boolean) => readonly unknown[];
 
-/** A cluster's own Cilium is checked with its release. */
+/**
+ * Returns the charts that have upgrade rules. The stack's own Cilium is checked with the cluster's release (its Talos,
+ * Kubernetes and Cilium versions) instead.
+ */
 function guardedCharts(plan: ChartsPlan): PlannedChart[] {
   return plannedCharts(plan).filter(({ addon, cluster }) => hasUpgradeRule(addon) && (cluster || addon !== "cilium"));
 }
 
-/** Returns a problem of a version with its file. */
+/** Adds the stack file and the setting that choose the chart's version to a problem. */
 function located(stack: string, chart: PlannedChart, problem: Omit<Problem, "path">): Problem[] {
   const ofVersion = { ...problem, value: chart.chart.version };
   return chart.source === "release" || !chart.clusterPath
@@ -69,7 +72,7 @@ function located(stack: string, chart: PlannedChart, problem: Omit<Problem, "pat
     : locate([{ ...ofVersion, path: `${chart.clusterPath}.version` }], stackFileName(stack), clusterKey);
 }
 
-/** Returns the breaking versions that a cluster does not have yet, with their files. */
+/** Returns a problem for each known broken chart version that a cluster would newly get. */
 function breakingProblems(
   stack: string,
   plan: ChartsPlan,
@@ -83,7 +86,8 @@ function breakingProblems(
       if (runs && !wasPrevented) return [];
       return located(stack, each, {
         message: `does not work in cluster ${each.cluster ?? plan.facts.name}: ${effect}`,
-        // `allowBreaking` would delete the object that prevents the failure.
+        // Don't suggest `allowBreaking` in this case, because the run would delete the object that prevents the
+        // failure.
         hint: wasPrevented
           ? `${hint}${holdBack}`
           : `${hint}; to deploy it anyway, set ${each.clusterPath}.allowBreaking to true`,
@@ -92,7 +96,7 @@ function breakingProblems(
   );
 }
 
-/** Returns problems with their files. */
+/** Returns the unsupported version changes and the broken versions, each with the stack file to edit. */
 export function chartStepProblems(
   stack: string,
   plan: ChartsPlan,
@@ -124,7 +128,8 @@ function pathProblems(stack: string, plan: ChartsPlan, runningOf: (chart: Planne
 function pathHint(chart: PlannedChart, from: string, between: string | undefined): string {
   const { addon, source, defaults, releaseName, clusterPath = `addons.${installingAddon(addon)}.chart` } = chart;
   const neverRan = `if ${from} has never run, set ${clusterPath}.allowFrom to it`;
-  // With these defaults, the running version would be refused too.
+  // `defaults` selects a numbered set of chart and image versions. If the running version needs another set, pinning
+  // that version alone would be refused too, so the hint names the set.
   const needed = neededDefaults(entryOf(versionGroup(addon)[0] ?? addon) ?? {}, from, defaults);
   if (needed && source !== "cluster") {
     const line = pathOf(["releases", releaseName, "defaults"]);
@@ -212,7 +217,8 @@ export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed:
   );
   if (findings.some(isRefusal)) return refusals(...textsOf(findings, "refusal"), ...silent);
   const unchecked = changed.filter(({ addon, cluster }) => hasUpgradeRule(addon) && !live.get(cluster)?.isKnown);
-  // Sveltos delivers the chart whenever the cluster returns, so there is no later step to check.
+  // Report the unknown version now. Sveltos delivers the chart whenever the cluster returns, so no later step can check
+  // it.
   for (const each of unchecked.filter(({ cluster }) => cluster))
     findings.push(
       finding.unknown(

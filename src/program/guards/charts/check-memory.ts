@@ -4,7 +4,7 @@ import { observe } from "../../../model/observation.ts";
 import type { ChangedRelease } from "../../charts/changed-releases.ts";
 import type { ReleaseCheck, ReleaseContext } from "./release-check.ts";
 
-/** Limits how old the answers of the dry run can be, for example after a question. */
+/** Limits how old a reused server-side dry run can be, for example after the user was slow to confirm. */
 const longestAgeMs = 5 * 60_000;
 
 export class CheckMemory {
@@ -19,7 +19,7 @@ export class CheckMemory {
     const [key, inputs] = [`${release.cluster}/${release.name}`, [release, context.secrets, context.allowDataLoss]];
     const earlier = this.entries.get(key);
     if (earlier && Date.now() - earlier.timeMs < longestAgeMs && isDeepStrictEqual(earlier.inputs, inputs)) {
-      // The full check reports why the cluster does not answer.
+      // If renewing fails, fall through to the full check, which reports why the cluster does not answer.
       const renewed = await observe(async () => earlier.renew?.(context));
       if (renewed.isKnown && renewed.value) return renewed.value;
     }

@@ -1,4 +1,4 @@
-/** Finds out what one new or changed release does to its cluster. */
+/** Renders one new or changed Helm release, and finds out what it would do to its cluster. */
 
 import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
@@ -78,7 +78,7 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
     const rendersSame = async (later: ReleaseContext): Promise<boolean> => {
       const now = await readDeployed(release, later, helm, parsed);
       if (!isDeepStrictEqual(now.previous, previous)) return false;
-      // Only Helm knows which objects a chart looks up.
+      // Render a chart that uses `lookup` again, because only Helm knows which objects it reads.
       return !usesLookup(templates) || isSameRendering(rendered, objectsOf(await again(values)), repeated);
     };
     return await compareRelease(release, context, target, {

@@ -1,3 +1,4 @@
+/** Compares the rendered objects of a Helm release with the cluster, and reports changes, rejections and lost data. */
 import { definitionsIn } from "../../../addons/delivery/chart-definitions.ts";
 import { classChanges } from "../../../addons/plan/chart-classes.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
@@ -63,7 +64,7 @@ export async function compareRelease(
     !isReplaced(object) && !definitions.some(({ metadata }) => metadata.name === object.name);
   const open = rejected.filter(isOpen);
   const results = transitions().flatMap(({ result }) => result ?? []);
-  // An invalid workload would only cause the same error again.
+  // Skip the check of pods after a rejection, because an invalid workload would only cause the same error again.
   const pods =
     cluster && open.length === 0
       ? await podWarnings(cluster.kubeconfig, release, [...results, ...hooks], mask)
@@ -98,7 +99,8 @@ export async function compareRelease(
     const dropped = kubeconfig ? await unusedClaims(kubeconfig, transitions()) : [];
     const left = dropped.filter(({ namespace, name }) => !lost.includes(`${namespace}/${name}`));
     const unused = left.flatMap((each) => (each.isReplaced ? [] : claimWarning(each)));
-    // `mask` would hide a user name from the chart's Secrets, which is often a part of these names.
+    // Only mask the stack's secrets here. `mask` would also hide a user name from the chart's Secrets, which is often a
+    // part of the object names in these warnings.
     const maskName = maskOf(secretsOf(release, context));
     const warnings = [...[...unused, ...pods.warnings, ...ofOrder].map(maskName), ...comparison.warnings];
     return {
@@ -131,7 +133,10 @@ export async function compareRelease(
   return { ...(await withData(cluster?.kubeconfig)), ...(isClean && { renew }) };
 }
 
-/** A job needs its own service account to change the cluster. */
+/**
+ * Returns whether a Helm hook can change the cluster before the chart is applied. A Job or Pod needs its own service
+ * account for that.
+ */
 function canPrepare(hook: KubernetesObject): boolean {
   const isPowerless = /^(Job|Pod)$/.test(hook.kind) && !/"serviceAccount(Name)?":/.test(JSON.stringify(hook.spec));
   return !isPowerless && hookEvents(hook).some((event) => event.startsWith("pre-"));

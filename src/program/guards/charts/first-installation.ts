@@ -72,7 +72,7 @@ async function kindWarnings(
   objects: readonly KubernetesObject[],
 ): Promise<string[]> {
   const { name, neighbors, path } = release;
-  // Helm resolves the kinds of hooks when it runs them. Talos registers its own kinds.
+  // Skip hooks, whose kinds Helm only resolves when it runs them, and the kinds that Talos registers itself.
   const custom = objects.filter(
     (each) => !isBuiltIn(each) && hookEvents(each).length === 0 && groupOf(each.apiVersion) !== "talos.dev",
   );
@@ -85,7 +85,7 @@ async function kindWarnings(
     const definer = await definerOf(group, others, context.folder, false);
     const isLater = definer !== undefined && waitsFor(definer, name, neighbors);
     if (!isLater && isRetried(release)) continue;
-    // Many charts omit an object if the cluster lacks its kind.
+    // Many charts omit an object if the cluster lacks its kind, so render without the API group before warning.
     const without = await renderWithout([group], release, context, archive);
     if (without?.every(({ apiVersion }) => groupOf(apiVersion) !== group)) continue;
     const hint =
@@ -99,7 +99,10 @@ async function kindWarnings(
   return warnings;
 }
 
-/** Argo CD and Sveltos retry until another tool has installed a kind, but no such tool runs without a network and DNS. */
+/**
+ * Returns whether the installation is retried until a missing kind exists. Argo CD and Sveltos retry until another tool
+ * has installed a kind, but no such tool runs without a network and DNS.
+ */
 function isRetried({ name, neighbors, cluster }: PlannedRelease): boolean {
   const { delivery, provides = [] } = neighbors.find((each) => each.name === name) ?? {};
   const retries = cluster !== undefined || deliveryNamed(delivery).retriesUnknownKinds === true;
@@ -108,7 +111,7 @@ function isRetried({ name, neighbors, cluster }: PlannedRelease): boolean {
 
 /**
  * Returns the name of an add-on that installs the CRDs of an API group.
- * @param trustsUnknown whether an own chart counts if its content is unknown
+ * @param trustsUnknown whether a chart of the user counts as installing them if its content is unknown
  */
 async function definerOf(
   group: string,

@@ -8,12 +8,13 @@ import { releasedCharts } from "../../plan/charts.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
- * Downloads the missing charts of a cluster's releases into the project, and packs those from its folders.
+ * Downloads the missing charts of a cluster's Helm releases into the project, and packs those from its folders.
  * @param stored the deployed versions
  * @returns a refusal for each chart that is not available
  */
 export async function provideCharts(plan: ClusterPlan, folder: string, stored?: VersionOf): Promise<Finding[]> {
-  // Newer defaults can raise a version in a site that does not reach the repository.
+  // Name the way back to the deployed version: a newer set of default versions (`defaults`) can select a chart that a
+  // site without access to the chart repository cannot download.
   const wayBack = (chart: Chart, store: ChartStore): string => {
     const changes = stored ? changedCharts(plannedCharts(plan), stored) : [];
     const { from = "", clusterPath } = changes.find((each) => each.chart === chart) ?? {};

@@ -14,10 +14,10 @@ import { lossFinding, unusedClaimFinding } from "./release-refusals.ts";
 import type { RequestedChart } from "./requested-charts.ts";
 
 /**
- * Renders the old and the new version, and refuses the upgrade if it deletes or abandons an object that can contain data. Errors
- * need no masking, because the values of these releases contain no secrets.
+ * Renders the old and the new version, and refuses the upgrade if it deletes or abandons an object that can contain
+ * data. Errors need no masking, because the values of these releases contain no secrets.
  * @param isLab whether charts must not be downloaded
- * @returns undefined if a chart is only a placeholder of the lab
+ * @returns undefined if a chart is only a stand-in from the lab, Orrery's simulated environment
  * @throws Error with the reason why the upgrade cannot be checked
  */
 export async function checkOffline(

@@ -1,4 +1,4 @@
-/** The inputs and the result of the check of a release. */
+/** The inputs and the result of checking a Helm release against its cluster, before the release is changed. */
 
 import type { ChartObject, ReleaseChanges } from "../../../model/chart-changes.ts";
 import type { Finding } from "../../../model/findings.ts";
@@ -26,7 +26,9 @@ export interface ReleaseContext {
 }
 
 export interface ReleaseCheck {
-  /** Absent if the chart is only a placeholder of the lab, or if it is refused because Helm cannot render it. */
+  /**
+   * Absent if the chart is only a stand-in from the simulated lab, or if it is refused because Helm cannot render it.
+   */
   changes?: ReleaseChanges;
   findings: Finding[];
   /** Whether it is known which data the release loses. */
@@ -36,7 +38,8 @@ export interface ReleaseCheck {
   /** Hooks that can change the cluster before Helm applies the chart. @default none */
   firstHooks?: ChartObject[];
   /**
-   * Checks the data again, and keeps the rendering and the dry run. Returns undefined if they are outdated.
+   * Repeats only the check for data loss, and reuses the rendered chart and the server-side dry run. Returns undefined
+   * if those two are outdated.
    * @default the whole check must be repeated
    */
   renew?: (context: ReleaseContext) => Promise<ReleaseCheck | undefined>;
@@ -47,9 +50,11 @@ export type CheckedRelease = ReleaseCheck & { release: ChangedRelease };
 /** An error with which the cluster has answered. */
 export interface Objection {
   refusal: Finding;
-  /** The entry of `unchecked` that the refusal replaces. */
+  /** The text in `changes.unchecked` that reports the error until it becomes a refusal. */
   doubt: string;
-  /** The answer depends on the installed kinds, what a template looks up, the rules of admission, or any object. */
+  /**
+   * The cause that the error depends on: the installed kinds, a template's `lookup`, admission rules, or any object.
+   */
   reads: "kinds" | "lookup" | "rules" | "anything";
   /** @default the error is about the whole chart */
   object?: ChartObject;

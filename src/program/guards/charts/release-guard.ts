@@ -1,4 +1,4 @@
-/** Checks all new and changed releases of a stack before its first change. */
+/** Checks all new and changed Helm releases of a stack, before the run changes anything. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { engineNamespace } from "../../../addons/argocd.ts";
@@ -51,7 +51,10 @@ interface CheckOptions {
   memory?: CheckMemory;
   /** Whether the run can restore objects, or has resources of the user's own code. @default false */
   hasUnknownSteps?: boolean;
-  /** Whether the function `compose` can still add such resources. @default false */
+  /**
+   * Whether the user's function `compose`, which creates the components, can still add such resources.
+   * @default false
+   */
   awaitsCompose?: boolean;
 }
 
@@ -81,7 +84,7 @@ export class ReleaseGuard {
     };
   }
 
-  /** Reports the changes. It changes nothing in a cluster. */
+  /** Reports what the changed Helm releases would do, and returns the findings. Changes nothing in a cluster. */
   async check(forced?: ForcedReleases, options: CheckOptions = {}): Promise<Finding[]> {
     const { memory, hasUnknownSteps = false, awaitsCompose = false } = options;
     // A site's unit tests must download neither charts nor Helm.
@@ -105,10 +108,12 @@ export class ReleaseGuard {
     const changes = this.checked.flatMap((each) => each.changes ?? []);
     if (changes.length > 0) reportChartChanges(changes);
     if (hasNewOrder(this.plan, this.deployed)) await this.checkOrder(checked.map(({ release }) => keyOf(release)));
-    // No resource changes with a chart from Git, but `up` must record that it was checked.
+    // A chart from Git changes no Pulumi resource. Make `orrery up` run its update anyway, to store that the chart was
+    // checked.
     if (this.checked.some((each) => each.changes && each.release.source === "git"))
       sendReport({ kind: "outdated-records" });
-    // `up --push` protects these itself, because its commit reaches the cluster before the update.
+    // Tell the CLI which releases need their PVCs protected. `up --push` does that itself, because its commit reaches
+    // the cluster before the update.
     for (const { release } of this.checked.filter(needsProtection)) {
       const { name, namespace, application, cluster, source } = release;
       if (source !== "release")
@@ -119,9 +124,12 @@ export class ReleaseGuard {
     );
   }
 
-  /** Checks the unchanged releases in a new order. @param changed keys of those that are already checked */
+  /**
+   * Warns about unchanged releases that could not be installed in the new order of add-ons.
+   * @param changed keys of those that are already checked
+   */
   private async checkOrder(changed: readonly string[]): Promise<void> {
-    // Pulumi deletes resources in the order that the state has.
+    // Make `orrery up` store the new order, because Pulumi deletes resources in the order that the state has.
     sendReport({ kind: "outdated-records" });
     const mask = maskOf(Object.values(this.context.secrets));
     for (const release of plannedReleases(this.plan)) {
@@ -160,7 +168,7 @@ export class ReleaseGuard {
     const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
     const before = requestedIn(objects, release, this.plan);
     const offline = before && (await observe(() => checkOffline(release, before, this.context)));
-    // The release is already reported as not checked.
+    // Ignore a failure of the offline check, because the release is already reported as not checked.
     return offline?.isKnown ? (offline.value ?? []) : [];
   }
 
@@ -231,7 +239,7 @@ async function checkAll(
 ): Promise<CheckedRelease[]> {
   return mapConcurrently(releases, mostAtOnce, async (release) => {
     const check = await (memory?.checked(release, context, checkRelease) ?? checkRelease(release, context));
-    // `renew` would keep the manifests in memory.
+    // Drop `renew`, whose closure would keep the manifests in memory.
     return { ...check, renew: undefined, release };
   });
 }

@@ -14,7 +14,10 @@ import type { UnusedClaim } from "../../../operations/charts/unused-claims.ts";
 import { keyOf, type PlannedRelease } from "../../charts/changed-releases.ts";
 import { refusalOf } from "../../charts/render-release.ts";
 
-/** @param loss without volumes and instances if the cluster was not asked */
+/**
+ * Refuses an upgrade that loses data, or warns if `allowDataLoss` allows that.
+ * @param loss lists no volumes and instances if the cluster was not asked
+ */
 export function lossFinding(
   release: PlannedRelease,
   loss: Loss,
@@ -65,7 +68,8 @@ function keepingStep(
   { object, isDeleted, volumes, instances }: Loss,
 ): string {
   if (!isDeleted) return "set its `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain` in the values, or ";
-  // An annotation does not protect a hook, and a check without the cluster would not see it.
+  // Don't suggest the annotation for a Helm hook, which it does not protect, or after an offline check, which would not
+  // see it.
   if (hookEvents(object).length > 0 || volumes.length + instances.length === 0) return "";
   const annotation = application ? "argocd.argoproj.io/sync-options=Prune=false" : "helm.sh/resource-policy=keep";
   return `first run \`${commandFor("annotate", object)} ${annotation}\`${cluster ? ` in cluster ${cluster}` : ""}, or `;
@@ -93,7 +97,7 @@ function replacementSteps({ cluster, application, source }: PlannedRelease, { ob
   const isCustom = !isBuiltIn({ ...object, metadata: object });
   const command = [
     commandFor("delete", { ...object, metadata: object }),
-    // Otherwise, its retention policy can delete its claims.
+    // Orphan the dependents of a StatefulSet, because its retention policy can otherwise delete its PVCs.
     ...(kind === "StatefulSet" ? ["--cascade=orphan"] : []),
   ].join(" ");
   const metadata = { name: application, namespace: engineNamespace };

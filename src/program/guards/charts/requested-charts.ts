@@ -1,4 +1,7 @@
-/** Reads a release from the objects that request it from Argo CD, Flux or Sveltos, in a state or in rendered files. */
+/**
+ * Reads the chart version and values of a Helm release from the objects that request it from Argo CD, Flux or Sveltos,
+ * in a state or in rendered files.
+ */
 import type { ClusterFacts, KubernetesObject, Values } from "../../../addons/addon.ts";
 import { releaseIn } from "../../../addons/delivery/release-inputs.ts";
 import { managementCluster } from "../../../addons/sveltos-cluster.ts";

@@ -81,7 +81,10 @@ function secretOf(secret: ExpectedSecret, secrets: Secrets): KubernetesObject {
   return { apiVersion: "v1", kind: "Secret", metadata: { name, namespace, labels }, stringData };
 }
 
-/** Omits the namespace, which is in the name of the resource, and the instructions for the provider. */
+/**
+ * Returns the comparable content of an object. It omits the namespace, which is in the Pulumi resource's name, and the
+ * `pulumi.com/` annotations.
+ */
 function contentOf(object: KubernetesObject): object {
   const { metadata, ...content } = normalized(object, "");
   const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith("pulumi.com/"));

@@ -14,8 +14,9 @@ import { compareCheckout } from "./older-checkout.ts";
 const workCopy = /\/\.orrery(\/lab)?\/work$/;
 
 /**
- * Compares this checkout with the deployed one, and returns the value that `up` must store. That value is unknown in a
- * preview, so that a plan which was saved for a pull request also fits its merge commit.
+ * Compares this Git checkout with the one that was last deployed, and returns the description of it that `up` must
+ * store in the state. That value is unknown in a preview, so that a plan which was saved for a pull request also fits
+ * its merge commit.
  * @throws pulumi.RunError if the checkout is older, unless this is a preview
  */
 export async function guardCheckout(

@@ -19,7 +19,7 @@ interface Difference {
 }
 
 interface SiteComparison extends Difference {
-  /** The record that an `up` from this checkout stores. */
+  /** The description of this checkout that `up` stores in the state, for the next comparison (the "record"). */
   record: Omit<Checkout, "version">;
   needsRecord?: boolean;
 }
@@ -197,8 +197,8 @@ async function includedFiles(files: FileVersions, deployed: DeployedFiles): Prom
 }
 
 /**
- * Keeps the recorded reverts. A checkout from before a change and its revert has the deployed content, but its history
- * shows no revert.
+ * Carries the reverts that the stored record lists over to the new record. A checkout from before a change and its
+ * revert has the deployed content, but its history shows no revert.
  */
 function withKnownReverts(recorded: DeployedFiles, deployed: DeployedFiles): DeployedFiles {
   const known = Object.entries(deployed).filter(

@@ -1,9 +1,13 @@
-/** Records the content of files, and finds it again in the history of another checkout. */
+/** Describes the deployed files by their Git hashes, and looks for that content in the history of another checkout. */
 import type { DeployedFile, DeployedFiles } from "../../../model/checkout.ts";
 import { editsOf, hasEdits } from "./file-edits.ts";
 import { absent, type FileHistory, type FileVersions, isWithin, untracked } from "./file-versions.ts";
 
-/** @param base newest commit that the files share with the default branch. @default their own commit */
+/**
+ * Returns the description of these files that `up` stores in the state.
+ * @param base newest commit that the files share with the default branch.
+ * @default their own commit
+ */
 export async function recordFiles(
   files: FileVersions,
   paths: string[],
@@ -44,7 +48,7 @@ function hasVersion(history: FileHistory, { version, revert, deletions = 0 }: De
   return count > 0 || version === absent;
 }
 
-/** Returns how often a file has got a version. */
+/** Returns how often a file was changed to this version. */
 export function countOf({ changes }: FileHistory, version: string): number {
   return changes.filter(({ to }) => to === version).length;
 }

@@ -11,7 +11,7 @@ import { unformattedHash } from "./ignore-formatting.ts";
 export function settingsIn(text: string): Record<string, unknown> {
   try {
     const { config, environment, main } = parseStackYaml(text) as Record<string, unknown>;
-    // The copy fails for an alias that contains itself.
+    // The JSON copy throws for a YAML alias that contains itself, so such a file counts as invalid.
     return JSON.parse(JSON.stringify({ config, environment, main }));
   } catch {
     return {};
@@ -61,7 +61,10 @@ export async function hasChangedSameParts(files: FileVersions, path: string, edi
   return edits.paths.every((edited) => changed.some((each) => isDeepStrictEqual(each, edited)));
 }
 
-/** Returns the settings of a stack file, which Pulumi and formatters keep, and the changed lines of any other file. */
+/**
+ * Returns the parts in which edits are compared: the parsed settings of a stack file, which survive reformatting by
+ * Pulumi or a formatter, or the changed lines of any other file.
+ */
 async function partsOf(files: FileVersions, path: string, first: string, version: string): Promise<unknown> {
   return isStackFile(path) ? settingsIn(await files.text(path, version)) : files.hunks(path, first, version);
 }
@@ -84,7 +87,7 @@ function childOf(value: unknown, key: string): unknown {
 }
 
 function hashOf(settings: unknown, paths: string[][], baseText: string): string {
-  // The keys of an object have their own paths, so another commit can add more.
+  // Hash an object as empty. Its edited keys have their own paths, and another commit may add more keys.
   const values = paths
     .map((path) => path.reduce(childOf, settings))
     .map((value) => ({ value: isObject(value) ? {} : value }));

@@ -1,4 +1,7 @@
-/** Reads the versions that files of a site have had in Git. */
+/**
+ * Reads the versions that the files of a site (the user's project folder) have had in Git. A version is a shortened
+ * blob ID.
+ */
 import { readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { GitHistory } from "../../read/git-history.ts";
@@ -44,7 +47,7 @@ export class FileVersions {
     this.selection = selection;
   }
 
-  /** Omits files that Git ignores, and those outside of the repository. */
+  /** Reads the history of the selected files. Omits files that Git ignores, and those outside of the repository. */
   static async read(git: GitHistory, selection: Selection): Promise<FileVersions> {
     const versions = new FileVersions(git, selection);
     if (versions.pathspecs(selection.paths).length === 0) return versions;
@@ -103,7 +106,7 @@ export class FileVersions {
     }
   }
 
-  /** Git decides what has changed, and computes the IDs, so that its line endings and filters apply. */
+  /** Adds the uncommitted changes. Git finds and hashes them, so that its line endings and filters apply. */
   private async addUncommitted(paths: string[]): Promise<void> {
     if (this.pathspecs(paths).length === 0) return;
     const options = ["--porcelain", "-z", "--no-renames", "--untracked-files=all"];
@@ -114,7 +117,7 @@ export class FileVersions {
         statSync(join(this.git.folder, path), { throwIfNoEntry: false }),
       );
       const isNew = line.startsWith("??") && !isStackFile(path);
-      // Editors and file managers leave hidden files and backups in the folders of charts.
+      // Skip the hidden files and backups that editors and file managers leave in the folders of charts.
       if (isNew && /^[.#]|(~|\.(bak|orig|rej))$/.test(posix.basename(path))) continue;
       if (file && !file.isFile()) continue;
       let to = file ? untracked : absent;
@@ -141,7 +144,7 @@ export class FileVersions {
       for (const [, ids = "", name = ""] of commit.matchAll(/:(?:\d{6} )+([\da-f ]+) [A-Z]+\0([^\0]+)/g)) {
         const [to = absent, ...from] = ids.split(" ").map(versionOf).reverse();
         const path = this.sitePath(name);
-        // A move of the site deletes the file and adds it.
+        // Moving the site's folder shows as a deletion and an addition of the file, so merge the two into one change.
         const other = changes.get(path) ?? { from, to };
         changes.set(path, to === absent ? { from, to: other.to } : { from: other.from, to });
       }

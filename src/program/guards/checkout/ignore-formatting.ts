@@ -15,7 +15,7 @@ function unformatted(path: string, text: string): string {
     return JSON.stringify(
       [...text.matchAll(tokens)].map(([token, quote, inner]) => (quote && quote !== "`" ? [inner] : token)),
     );
-  // The layout of a template decides what it renders.
+  // Keep other files and Helm templates as they are, because the layout of a template decides what it renders.
   if (!/\.(ya?ml|json)$/.test(path) || text.includes("{{")) return text;
   // Parsers differ in the types of scalars, so both their types and their spelling count. So do comments.
   const documents = ["yaml-1.1", "failsafe"].flatMap((schema) => [
@@ -26,7 +26,7 @@ function unformatted(path: string, text: string): string {
       ? text
       : JSON.stringify([documents.map((each) => each.toJS()), text.match(/(?<=^|\s)#.*/g)]);
   } catch {
-    // An alias is undefined, or contains itself.
+    // A YAML alias is undefined or contains itself, so use the text as it is.
     return text;
   }
 }

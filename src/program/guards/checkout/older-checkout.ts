@@ -1,4 +1,4 @@
-/** Refuses a run that would undo deployed changes of the site, or the work of a newer Orrery. */
+/** Refuses a run that would undo deployed changes of the user's stack files and code, or the work of a newer Orrery. */
 import { readFileSync } from "node:fs";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
@@ -17,7 +17,10 @@ export interface CheckoutComparison {
   own: Checkout;
   verdicts: Verdict[];
   warnings: string[];
-  /** Whether other clones can be refused with these files until an `up` records them. */
+  /**
+   * Whether `up` must store this checkout's file hashes, because other clones with the same files can be refused until
+   * then.
+   */
   needsRecord: boolean;
 }
 
@@ -28,7 +31,7 @@ interface ComparisonOptions {
    * @default false
    */
   isRecovery?: boolean;
-  /** @default that of this process */
+  /** Environment variables. @default those of this process */
   env?: NodeJS.ProcessEnv;
   /** The checkout at the start of the run. @default as it is now */
   git?: GitHistory;

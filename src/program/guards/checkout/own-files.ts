@@ -18,12 +18,12 @@ export function ownPaths(stack: string, folder: string): string[] {
   const paths = [...names, ...(project.config ? ["Pulumi.yaml"] : [])].map((name) => join(site, name));
   if (stack !== sharedStack) {
     const words = new Set([file, sharedFile].flatMap((name) => textOf(join(site, name)).match(/[\w-]+/g) ?? []));
-    // A program that defines the cluster can enable any add-on.
+    // Without a cluster in the stack file, a program defines it and can enable any add-on, so all add-on files count.
     const addons = globSync("addons/*.{ts,mts,js,mjs}", { cwd: site }).filter(
       (name) => !cluster || words.has(parse(name).name),
     );
     const entries = [...addons, String(project.main ?? ".")].flatMap((name) => moduleAt(join(site, name)));
-    // In a clone of Orrery, the imports are the whole program, which its version describes.
+    // Don't follow imports in a clone of Orrery. They lead to all of Orrery, whose version is compared instead.
     paths.push(...(site === orreryFolder ? entries : withImports(entries)));
   }
   return [...new Set(paths.filter(existsSync).map((path) => relative(site, realpathSync(path))))];

@@ -1,5 +1,6 @@
 /**
- * Compares a checkout with a commit that Orrery 1.4 has stored without the content of the files. The next `up` adds it.
+ * Compares a checkout with a commit that Orrery 1.4 has stored without the content of the files. The next `up` also
+ * stores hashes of the content.
  */
 import { posix } from "node:path";
 import type { DeployedFiles, SiteCommit } from "../../../model/checkout.ts";
@@ -28,7 +29,8 @@ export async function compareCommit(
   const commits = await git.log(head.id);
   const later = commits.filter(({ committedAt }) => committedAt >= stored.committedAt);
   if (later.some(({ tree }) => tree === stored.tree)) return {};
-  // Without the content, these histories prove nothing. Orrery 1.4 has accepted them, so they only get a warning.
+  // Without the deployed content, a rewritten history does not prove that the checkout is older. Orrery 1.4 has
+  // accepted such histories, so they only get a warning.
   const doubt =
     "which is not in the history of this checkout; unless another commit has its changes, a deployment undoes them";
   const isRewritten = later.some(

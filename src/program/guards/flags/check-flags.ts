@@ -33,7 +33,8 @@ export async function checkFlags(
   if (stack === sharedStack) await verdicts.ask("destroy", () => refusals(targetedStackProblem(command, urns)));
   else await verdicts.ask("destroy", () => refusals(partialDestroyProblem(command, urns)));
   const hasAddons = Object.values(state).some(({ type }) => type === types.platformAddons);
-  // The arguments of a `Cluster` can be outputs of resources that must be deployed first.
+  // Allow a partial first run if the user's program has a `Cluster`, because its arguments can be outputs of resources
+  // that must be deployed first.
   if (stack !== sharedStack && !hasAddons && own?.cluster === undefined)
     await verdicts.ask("partial-creation", () => refusals(partialCreationProblem(stack, command)));
   const replaced = isUsersUpdate(command) ? replacementProblems(stack, command.selection, urns) : [];
@@ -49,7 +50,7 @@ export async function checkFlags(
   });
 }
 
-/** Like {@link checkFlags}, for the nodes and installers of a cluster's plan. */
+/** Refuses `--target` and `--exclude` if they skip a new node, or a new Talos installer image, that the run needs. */
 export async function checkSkippedCreations(
   stack: string,
   state: State,

@@ -4,7 +4,7 @@ import type { Registration } from "../../../operations/sdk-patches/registrations
 
 /**
  * Follows `--exclude` through the registrations of a run, and refuses a resource that depends on a skipped creation.
- * The engine would deploy it, and then write an invalid state, which no later run can open.
+ * Pulumi would deploy it, and then write an invalid state, which no later run can open.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`isExcludedFromUpdate`).
  */
 export class ExcludedCreations {
@@ -36,13 +36,16 @@ export class ExcludedCreations {
     );
   }
 
-  /** A renamed resource exists, although the state has it under its alias. */
+  /**
+   * Notes that a resource has an ID, and so is no skipped creation: it was renamed, and the state has it under its
+   * alias.
+   */
   noteId(urn: string): void {
     this.skipped.delete(urn);
   }
 }
 
-/** Ignores the parents, which can change through aliases. */
+/** Identifies a resource by its type and name. It ignores the parents, which can change through aliases. */
 function keyOf(urn: string): string {
   return `${fullTypeOf(urn)} ${nameOf(urn)}`;
 }

@@ -19,8 +19,8 @@ export function isOfOrrery(urn: string): boolean {
 }
 
 /**
- * Returns whether the command line shows that the run deletes all resources. Targets never do: they miss the components
- * that the program creates during the destroy, and the engine then writes an invalid state.
+ * Returns whether the command line shows that the run deletes all resources. A destroy with `--target` never does: it
+ * misses the components that the program creates during the destroy, and the engine then writes an invalid state.
  */
 export function destroysAll({ verb, selection }: EngineCommand, urns: readonly string[]): boolean {
   return verb === "destroy" && !selection.excludesProtected && namesNone(selection, urns);
@@ -30,7 +30,10 @@ function namesNone(selection: Selection, urns: readonly string[]): boolean {
   return selection.targets.length === 0 && urns.every((urn) => includes(selection, urn));
 }
 
-/** Refuses a destroy of a part of a cluster. If dependencies or `protect` decide, the deletion guard finds out. */
+/**
+ * Refuses a destroy of a part of a cluster. If the extent depends on dependencies or `protect`, the decision is left to
+ * the deletion guard, the resource that a destroy deletes first.
+ */
 export function partialDestroyProblem(command: EngineCommand, urns: readonly string[]): string | undefined {
   const { verb, selection } = command;
   if (verb !== "destroy" || destroysAll(command, urns)) return undefined;
@@ -108,7 +111,10 @@ interface ReplacementProblem {
   text: string;
 }
 
-/** Returns the refusals of `--replace` that need no more than a URN. Hooks have the others, and cover `state taint`. */
+/**
+ * Returns the refusals of `--replace` that follow from the URN alone. Resource hooks refuse the other cases, and also
+ * replacements through `pulumi state taint`.
+ */
 export function replacementProblems(
   cluster: string,
   selection: Selection,

@@ -14,7 +14,8 @@ import { isOfOrrery, leavesOut } from "./flag-problems.ts";
 
 /**
  * Must be called before the stack's resources are constructed.
- * @returns a function for afterwards, which returns whether the outputs must keep their values, and says so
+ * @returns a function to call after their construction, which returns whether the outputs must keep their values, and
+ * tells the user
  */
 export async function watchOmissions(state: State, own?: OwnProgram): Promise<() => boolean> {
   const command = engineCommand();

@@ -4,9 +4,10 @@ import { chainOf, fullTypeOf, nameOf, resourceOf, stackOf, urnOf } from "../../.
 import type { Registration } from "../../../operations/sdk-patches/registrations.ts";
 
 /**
- * Refuses to leave out a resource that depends on one that the run renames. The engine would keep the dependency under
- * its old name too, and write an invalid state with both. It only follows the alias of a resource's own provider.
- * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`getDependencySteps` ignores aliases).
+ * Refuses to leave out a resource that depends on one that the run renames. Pulumi would keep the dependency under its
+ * old name too, and write an invalid state with both. Pulumi only follows the alias of a resource's own provider.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`getDependencySteps` ignores
+ * aliases).
  */
 export class RenamedDependencies {
   private readonly selection: Selection;

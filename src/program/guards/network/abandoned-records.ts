@@ -1,6 +1,6 @@
 /**
- * Warns about the records that external-dns stops managing. It only changes or deletes those in its domains that have
- * its owner.
+ * Warns about the DNS records that external-dns stops managing. It only changes or deletes those in its domains that
+ * carry its owner ID.
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`filterRecordsForPlan`, `calculateChanges`).
  */
 import type { AddonPlan, Values } from "../../../addons/addon.ts";
@@ -41,7 +41,8 @@ function isExternalDns({ txtOwnerId, registry }: Values): boolean {
 function abandoned(addon: string, old: Values | undefined, values: Values): string[] {
   if (!old || !isExternalDns(old)) return [];
   const [previous = [], domains = []] = [old, values].map(({ domainFilters }) => (domainFilters ?? []) as string[]);
-  // Without a filter, external-dns manages all zones. A shared profile has templates instead of a cluster's values.
+  // Without a filter, external-dns manages all zones. A Sveltos profile for several clusters has templates (`{{`)
+  // instead of values, which are not compared.
   const isKept = (domain: string): boolean => domain.includes("{{") || domains.some((zone) => isInZone(domain, zone));
   const left = previous.length === 0 ? ["other domains"] : previous.filter((domain) => !isKept(domain));
   const owner = String(old.txtOwnerId);

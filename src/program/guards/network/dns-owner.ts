@@ -1,4 +1,7 @@
-/** Keeps a site ID from changing the owner of a running external-dns, such as that of an imported cluster. */
+/**
+ * Keeps the site ID, which is part of the default TXT owner ID, from changing the owner of a running external-dns, such
+ * as that of an imported cluster. external-dns would no longer update its DNS records.
+ */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { defaultOwner } from "../../../addons/external-dns.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
@@ -23,7 +26,7 @@ export async function dnsOwnerHazards(
   );
   if (!facts.siteId || unconfirmed.length === 0) return known([]);
   const workloads = await live.workloads();
-  // With Git delivery, each run gets here, including those that repair the cluster.
+  // Only warn. If Git delivers the add-on, every run gets here, including the runs that repair the cluster.
   if (!workloads.isKnown) {
     const message = `cannot check whether external-dns keeps the owner of its records: ${workloads.reason}`;
     return known([{ problem: { path: "", message }, isNew: false }]);
@@ -42,7 +45,10 @@ export async function dnsOwnerHazards(
   );
 }
 
-/** Source: github.com/kubernetes-sigs/external-dns, external-dns-helm-chart-1.21.1: templates/deployment.yaml. */
+/**
+ * Returns the `--txt-owner-id` of the running external-dns.
+ * Source: github.com/kubernetes-sigs/external-dns, external-dns-helm-chart-1.21.1: templates/deployment.yaml.
+ */
 function runningOwner({ namespace, values }: AddonPlan, workloads: readonly KubernetesObject[]): string | undefined {
   const own = workloads.find(
     ({ metadata }) => metadata.namespace === namespace.name && metadata.name === values.fullnameOverride,

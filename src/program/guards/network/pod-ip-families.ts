@@ -16,13 +16,16 @@ import type { ClusterPlan } from "../../plan/plan.ts";
 const path = "network.podSubnets";
 const manual = 'follow "Add an address family" in docs/networks.md';
 
-/** The result is unknown if the run enables a family in Cilium, and the nodes cannot be checked. */
+/**
+ * Finds nodes that lack a pod range of the second address family. The result is unknown if the run enables a family in
+ * Cilium, and the nodes cannot be checked.
+ */
 export async function podFamilyHazards(
   { facts, addons, config }: ClusterPlan,
   deployed: Deployed,
   live: LiveFacts,
 ): Promise<Observation<Hazard[]>> {
-  // The first family cannot change.
+  // Only check the second range, because the first address family cannot change.
   const [, range] = facts.addresses.podSubnets;
   if (range === undefined) return known([]);
   const family = familyOf(range);
@@ -34,7 +37,7 @@ export async function podFamilyHazards(
   if (!needsRange(cilium.values, family)) return known([]);
   const before = deployed.chartOf?.("cilium")?.values;
   const isEnabling = before !== undefined && !needsRange(before, family);
-  // The other modes always have both families.
+  // In the network modes other than `external`, nodes always have both families, so only a change needs the check.
   if (!isEnabling && config.network.mode !== "external") return known([]);
   const nodes = await live.podRanges();
   if (!nodes.isKnown) return isEnabling ? nodes : known([]);

@@ -5,7 +5,10 @@ import { previewInstallation } from "../../../operations/configuration/first-con
 import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 
-/** Refuses new bare-metal machines that must not be installed. Those that do not answer yet are checked at their step. */
+/**
+ * Refuses new bare-metal machines on whose disk Talos must not be installed. A machine that does not answer yet is
+ * checked later, just before it is configured.
+ */
 export async function checkInstallDisks(facts: ClusterFacts, deployed: Deployed): Promise<Finding[]> {
   const isRecorded = (node: string): boolean => deployed.nodes.get(node)?.address !== undefined;
   const nodes = onlineNodes(gateNodesOf(facts)).filter(

@@ -1,7 +1,7 @@
 /**
  * Compares the configurations of new and reinstalled control plane nodes with those of the running ones. Every control
- * plane node applies the manifests from its own configuration to the whole cluster, and the gate has no previous
- * configuration of a joining node to compare with.
+ * plane node applies the manifests from its own configuration to the whole cluster, and the usual check before a node
+ * changes cannot notice that, because a joining node has no previous configuration.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/manifest_apply.go.
  */
 
@@ -25,20 +25,20 @@ interface Component {
   name: string;
   path: string;
   byDefault: unknown;
-  /** A value that can always differ. @default none */
+  /** A value that is allowed even if the running nodes have another one. @default none */
   harmless?: unknown;
 }
 
 const components: Component[] = [
   { name: "the network plugin", path: "cluster.network.cni.name", byDefault: "flannel" },
   { name: "kube-proxy", path: "cluster.proxy.disabled", byDefault: false },
-  // The add-on coredns sets it.
+  // Disabling Talos' CoreDNS is allowed, because the add-on coredns does that.
   { name: "CoreDNS", path: "cluster.coreDNS.disabled", byDefault: false, harmless: true },
 ];
 
 /**
- * Checks that a joining control plane node would not deploy another network plugin or kube-proxy.
- * With Orrery's Cilium, no node is kept, and patches cannot change the plugin or kube-proxy.
+ * Checks that a joining control plane node would not deploy another network plugin or kube-proxy. With Orrery's Cilium,
+ * the check is skipped: no node keeps an imported configuration, and patches cannot change the plugin or kube-proxy.
  * @param replaced node that this run installs again, although it can still answer
  * @returns a refusal if a control plane would deploy other components than the cluster has
  */
@@ -60,7 +60,10 @@ export async function checkJoiningControlPlanes(
   return settingsRefusal(stack, problems);
 }
 
-/** @param running configurations of the control planes that answer. `up` can install any other one */
+/**
+ * Returns a problem for each joining node that differs.
+ * @param running configurations of the control plane nodes that answer. All others count as joining
+ */
 export function joiningProblems(plan: ClusterPlan, running: ReadonlyMap<string, string>, replaced?: string): Problem[] {
   const { nodes, release } = plan.facts;
   const joining = nodes.filter(
@@ -87,8 +90,8 @@ export function joiningProblems(plan: ClusterPlan, running: ReadonlyMap<string, 
 }
 
 /**
- * Warns about settings that only a patch in `kept` sets. It warns early, because after the loss of all control plane
- * nodes there is no running configuration to compare with.
+ * Warns about settings that only a patch in `kept`, the settings of imported nodes, sets. It warns early, because after
+ * the loss of all control plane nodes there is no running configuration to compare with.
  */
 export function onlyKeptWarnings({ config, facts }: ClusterPlan): string[] {
   const warnings = facts.nodes

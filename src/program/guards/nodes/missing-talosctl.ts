@@ -4,7 +4,8 @@ import { hasDocuments } from "../../../talos/config/forms/versions.ts";
 import { suitableTalosctl } from "../../../util/required-tools.ts";
 
 export function talosctlProblem(talos: string): { message: string; hint: string } | undefined {
-  // The provider generates the configurations of earlier versions. The lab's nodes can take those of any `talosctl`.
+  // Pulumi's Talos provider generates the configurations of earlier Talos versions, and the simulated nodes of the lab
+  // accept those of any `talosctl`.
   if (!hasDocuments(talos) || process.env.ORRERY_LAB !== undefined) return undefined;
   if (suitableTalosctl(talos)) return undefined;
   return {

@@ -1,4 +1,4 @@
-/** Checks an upgrade without the offline nodes, and the return of nodes that were offline. */
+/** Checks upgrades that skip the nodes marked `offline` in the stack file, and the return of such nodes. */
 
 import { correctionHint, orrery, settingsPlace, stackFileCommand } from "../../../config/command-name.ts";
 import type { Canaries } from "../../../model/canaries.ts";
@@ -32,8 +32,8 @@ interface Context {
 const bootSeconds = 180;
 
 /**
- * Checks whether an update can proceed with nodes that are offline or returning.
- * A preview reports the refusals and continues, because `replace` needs it, and is their way out.
+ * Checks whether an update can proceed with nodes that are offline or returning. A preview reports the refusals and
+ * continues, because `orrery replace`, which resolves them, needs a preview that succeeds.
  */
 export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
   const { deployed, run, isPreview } = context;
@@ -43,12 +43,13 @@ export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
     ...returningNodes(context).map((node) => () => returnProblems(node, context)),
   ];
   if (!isPreview) return (await Promise.all(checks.map((check) => check()))).flat();
-  // Previews often run without access to the nodes.
+  // Previews often run without access to the nodes, so a failed check is only reported as unknown.
   const found = await Promise.all(checks.map((check) => observe(() => whileAnswering(check))));
   const doubt = finding.unknown("cannot check the nodes that are or were offline; `up` does", { effects: ["unknown"] });
   return [
     ...(run.caller.correctsState ? [] : refreshWarnings(context)),
-    // `up` repeats the checks before its first change, and then waits for a machine that boots.
+    // A refusal in a preview is provisional: `up` repeats the checks before its first change, and waits for a booting
+    // machine.
     ...found.flatMap((problems) =>
       problems.isKnown && problems.value
         ? problems.value.map((each) => (isRefusal(each) ? finding.refusal(each.text, { isProvisional: true }) : each))
@@ -57,7 +58,10 @@ export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
   ];
 }
 
-/** A program can read no inputs from its state, so only the provider knows whether a refresh has dropped them. */
+/**
+ * Explains an error that the Talos provider can report for offline nodes. The program cannot read inputs from its
+ * state, so it cannot tell whether a refresh has dropped them.
+ */
 function refreshWarnings({ stack, plan, deployed }: Context): Finding[] {
   const names = offlineNames(splitOffline(plan.facts.nodes)).filter((name) => deployed.nodes.get(name)?.address);
   if (names.length === 0) return [];
@@ -72,7 +76,8 @@ async function upgradeProblems({ plan: { facts }, deployed, isPreview }: Context
   const cluster = { ...clusterInState(deployed, facts.name), ...splitOffline(gateNodesOf(facts)) };
   if (!cluster.offline || !(changes("talos") || changes("kubernetes"))) return [];
   const absent = controlPlanesOf(cluster.offline).map(({ name }) => name);
-  // An upgrade that has begun can be past the control planes, so the gate decides.
+  // Don't refuse an upgrade that has begun, which can be past the control planes. The health check before each node
+  // decides.
   if (absent.length > 0 && controlPlanesOf(cluster.nodes).length - 1 <= absent.length + 1 && !deployed.upgradingTo) {
     return refusals(
       `cannot upgrade cluster ${facts.name}: without ${absent.join(", ")}, etcd loses its quorum if another control plane stops; ` +
@@ -91,7 +96,10 @@ async function upgradeProblems({ plan: { facts }, deployed, isPreview }: Context
   );
 }
 
-/** Leaves out the nodes whose machines this run creates, starts or has begun to move. */
+/**
+ * Returns the nodes that are no longer marked `offline`. Leaves out the nodes whose machines this run creates, starts
+ * or has begun to move.
+ */
 function returningNodes({ plan: { facts }, deployed }: Context): GateNode[] {
   const { machines } = createdIn({ facts, deployed });
   return gateNodesOf(facts).flatMap((node) => {
@@ -111,7 +119,7 @@ async function returnProblems(node: GateNode, context: Context): Promise<Finding
 
 function describe(obstacle: ReturnObstacle, node: GateNode, next: Versions, { stack, deployed }: Context): string {
   const replace = `run ${stackFileCommand(`replace ${stack} ${node.name}`)}`;
-  // Only its Talos API can reset a bare-metal machine.
+  // Only the Talos API can reset a bare-metal machine, so without that API the user must erase the disk by hand.
   const withoutApi = node.macAddresses
     ? `erase its system disk, boot it from the Talos image, and ${replace}`
     : replace;

@@ -42,7 +42,7 @@ export async function checkRunningNodes(
   if (!found) return { findings: [], unfinished: [] };
   const { foreign, stages } = found;
   const unfinished = vms.filter(({ name }) => (stages.get(name) ?? "maintenance") === "maintenance");
-  // `up` deletes one unfinished VM for each node, in any group.
+  // Find the VMs that stay. `up` only deletes one unfinished VM for each node, on whichever host it is.
   const staying = vms.filter(
     (vm) => !unfinished.includes(vm) || vms.some((other) => other !== vm && other.name === vm.name),
   );

@@ -12,7 +12,7 @@ import { fixedImageProblems } from "../../plan/guards/upgrades/image-changes.ts"
 import { variantOf } from "../../plan/images/variants.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
-/** Corrects the records of the machines for which the stack file enables Secure Boot. */
+/** Corrects what the state says about Secure Boot, for the machines on which the stack file enables it. */
 export async function withConfirmedSecureBoot<T extends Deployed>(
   deployed: T,
   config?: ClusterConfig,

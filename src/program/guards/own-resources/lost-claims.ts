@@ -15,8 +15,8 @@ import {
 import type { Step } from "../../../operations/hooks/guard-hooks.ts";
 
 /**
- * Returns a function that returns why a deletion is refused. For the creation that begins a `replacement`, the step has
- * the new provider, which can have another cluster.
+ * Returns a function that returns why a deletion is refused. With `replacement`, the step is the creation that begins a
+ * replacement. It has the new Kubernetes provider, which can point at another cluster.
  */
 export function claimLossReader(
   objects: ProgramObjects,
@@ -48,7 +48,7 @@ export async function scaleDownProblem(objects: ProgramObjects, step: Step): Pro
   const type = step.type.replace(/Patch$/, "");
   const object = await objectIn(type, step.newInputs);
   const [before = {}, after = {}] = [step.oldInputs?.spec, step.newInputs?.spec];
-  // The API server resets a field that the resource no longer sets.
+  // Include the fields that only the old inputs have, because the API server resets a field that is no longer set.
   const applied = scaleFields
     .filter((field) => field in before || field in after)
     .map((field) => [field, after[field]]);

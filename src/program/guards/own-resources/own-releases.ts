@@ -33,7 +33,7 @@ interface ReleaseInputs extends ChartReference, ReleaseOwner {
 
 interface Rendered {
   objects: KubernetesObject[];
-  /** Why the provider may render other objects. @default it renders the same */
+  /** Why Pulumi's Kubernetes provider may render other objects than these. @default it renders the same objects */
   doubt?: string | undefined;
 }
 
@@ -70,7 +70,7 @@ export function upgradeHook(folder: string, objects: ProgramObjects): pulumi.Res
       const { output, doubt } = await withArchive(helm, inputs, folder, (archive) =>
         renderRelease(planned, values, { helm, archive, cluster, isUpgrade: true }),
       );
-      // Helm's message can contain secret values.
+      // Leave out Helm's message, which can contain secret values.
       if (output.error !== undefined) throw new Error("Helm cannot render its chart");
       return { objects: objectsIn(output.manifest), doubt };
     };
@@ -91,8 +91,8 @@ export function valuesOf({ values = {}, resetValues, reuseValues }: ReleaseInput
 }
 
 /**
- * Returns why an upgrade is refused. If the result of the chart is uncertain, it protects the PVCs instead, like those of
- * an add-on.
+ * Returns why an upgrade is refused. If the result of the chart is uncertain, it annotates the PVCs instead, so that
+ * Helm cannot delete them.
  * @throws Error if the cluster does not answer
  */
 export async function upgradeProblem(upgrade: Upgrade): Promise<string | undefined> {
@@ -102,7 +102,7 @@ export async function upgradeProblem(upgrade: Upgrade): Promise<string | undefin
     const wanted = rendered.filter((object) => hookEvents(object).length === 0);
     const isKept = (live: KubernetesObject): boolean => isKeptBy(release, live);
     const { transitions } = await compareObjects(kubeconfig, { ...release, previous, wanted, isKept });
-    // A PVC that the user has deleted stays for as long as a pod uses it.
+    // Ignore PVCs that the user has already deleted. They only stay for as long as a pod uses them.
     const losses = (await lossesOf(kubeconfig, transitions()))
       .map((loss) => ({ ...loss, volumes: loss.volumes.filter(({ isTerminating }) => !isTerminating) }))
       .filter(({ volumes, instances }) => volumes.length + instances.length > 0);

@@ -30,17 +30,19 @@ import { hasStoredHooks } from "./stored-hooks.compat.ts";
 import { watchObjects } from "./watch-objects.ts";
 
 /**
- * Call it in every run, before any resource: the engine needs the hooks to delete a resource that is no longer planned.
+ * Adds the guarding hooks. Call it in every run, before any resource: Pulumi needs the hooks to delete a resource that
+ * is no longer planned.
  * @param folder of the project
  */
 export function guardOwnResources(folder: string, state: Promise<State> = readOwnState()): void {
   const objects = programObjects();
   const run = passedRefusals();
   const isPreview = pulumi.runtime.isDryRun();
-  // A selection can contain the old name of a renamed resource without the new one.
+  // `--target` or `--exclude` can select the old name of a renamed resource without the new one, so the deletion check
+  // must allow for skipped resources.
   const keepsSkipped = isUsersUpdate(engineCommand());
   objects.state = state;
-  // The run reports an unreadable state.
+  // Avoid an unhandled rejection. Other code reports an unreadable state.
   awaitedLater(state);
   const lossOf = claimLossReader(objects);
 
@@ -70,7 +72,8 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
     objects.deleted.add(step.urn);
     if (!run.isUpdate()) return undefined;
     if (!(await isKept(objects, step))) return lossOf(step).catch(withWayOut(objects, step));
-    // A destroy can delete a resource although the deletion guard refuses it.
+    // Check here too: a destroy can delete this resource even though the stack's deletion guard (the resource whose
+    // hook protects the stack) refuses the destroy.
     const refusal = await run.destroyProblem();
     return refusal && (await lossOf(step)) && refusal;
   });

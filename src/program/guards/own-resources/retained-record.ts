@@ -5,8 +5,9 @@ import { sendReport } from "../../../operations/hooks/hooks.ts";
 import type { State } from "../../../operations/hooks/read-state.ts";
 
 /**
- * Returns outputs for the deletion guard that list the user's resources with `retainOnDelete`. The option only works
- * from the state, and alone it changes no resource, so `orrery up` would end after its preview.
+ * Returns outputs that list the user's resources with `retainOnDelete`, for the deletion guard (the last resource of
+ * every stack). The option only works once it is in the state, but setting it shows as no change. So a changed list is
+ * reported, or `orrery up` would end after its preview.
  */
 export function retainedRecord({ retained }: ProgramObjects, state: State): { retainedResources?: string[] } {
   const stored = Object.values(state).find(({ type }) => type === types.deletionGuard)?.outputs.retainedResources;

@@ -1,6 +1,7 @@
 /**
- * The engine only calls the deletion hooks that are in the state, and Orrery 2.0 stored them for four types. A record of
- * the deletion guard says that all of the user's resources have them.
+ * Tracks whether the user's Kubernetes resources have Orrery's deletion hooks in the state. Pulumi only calls the
+ * deletion hooks that are stored there, and Orrery 2.0 only stored them for four resource types. The output
+ * `hasObjectHooks` of the deletion guard (the last resource of every stack) says that all types have them.
  */
 import { types } from "../../../model/resource-types.ts";
 import type { ProgramObjects } from "../../../operations/guards/own-objects/program-objects.ts";
@@ -11,10 +12,10 @@ export function hasStoredHooks(state: State): boolean {
   return Object.values(state).some(({ type, outputs }) => type === types.deletionGuard && outputs.hasObjectHooks);
 }
 
-/** Returns outputs for the deletion guard. */
+/** Returns the output `hasObjectHooks` for the deletion guard, if the user has resources. */
 export function storedHooksRecord(objects: ProgramObjects, state: State): { hasObjectHooks?: true } {
   const hasOwn = objects.hasOwnWith(state);
-  // New hooks change no resource, so `orrery up` would end after its preview.
+  // New hooks change no resource, so tell `orrery up` not to end after its preview.
   if (hasOwn && !hasStoredHooks(state)) sendReport({ kind: "outdated-records" });
   return hasOwn ? { hasObjectHooks: true } : {};
 }

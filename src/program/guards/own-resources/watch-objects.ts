@@ -72,26 +72,28 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
       if (!custom || !isOfFamily(type, "kubernetes") || (isWatched && opts.hooks?.beforeDelete?.length))
         return undefined;
       if (!isPatch(type, props)) {
-        // The program does not learn the ID of a child, and with an alias the state has it under another name.
+        // With an alias, assume that the child exists: the program does not learn its ID, and the state has it under
+        // another name.
         const entry: PlannedObject = { type, name, isOwn: true, exists: hasAliases };
         add(entry, props, component);
-        // A component is registered after all of its children.
+        // Derive the child's URN from that of its component, which is registered after all of its children.
         when(
           component.then(({ urn }) => whenSettled(urn)),
           (parent) => (entry.urn = urnOf(stackOf(parent), [...chainOf(parent), type], name)),
         );
       }
-      // The SDK passes an absent option as false. That would overrule the provider, which deletes an object to replace it.
+      // Turn false back into undefined. The SDK passes an absent option as false, which would overrule the provider
+      // when it must delete an object to replace it.
       const deleteBeforeReplace = (opts as pulumi.CustomResourceOptions).deleteBeforeReplace || undefined;
       return { props, opts: { ...opts, deleteBeforeReplace, hooks: withHooks(type, props, opts.hooks) } };
     });
 
   pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
-    // A reference to a registered resource has no inputs, and a resource with an ID is only read.
+    // Skip references to registered resources, which have no inputs, and resources with an ID, which are only read.
     if (opts.urn || opts.id) return undefined;
     // A resource only has its URN, its ID and its provider after its constructor.
     const constructed = Promise.resolve(resource);
-    // The children of a component inherit the option.
+    // Components count too, because their children inherit `retainOnDelete`.
     const canHaveObjects = isOfFamily(type, "kubernetes") || resource instanceof pulumi.ComponentResource;
     if (opts.retainOnDelete && canHaveObjects && !objects.isInComponent && !isOfFamily(type, "orrery"))
       objects.retained.push(`${type} ${name}`);

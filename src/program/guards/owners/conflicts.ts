@@ -16,7 +16,7 @@ import {
 } from "../../../operations/observed/owner-inventory.ts";
 import { collides } from "./second-installation.ts";
 
-/** Why `adopt` is not enough. */
+/** Why listing the add-on in the setting `adopt`, which allows a takeover, is not enough. */
 type Obstacle =
   /** Argo CD, Flux or Sveltos would revert the changes, and prune the objects later. */
   | { kind: "delivered"; by: string }
@@ -28,7 +28,7 @@ type Obstacle =
   | { kind: "version"; addon: string; running: string; reason: string };
 
 export interface Conflict {
-  /** `Helm release longhorn-system/longhorn (chart longhorn 1.9.2)`. */
+  /** Names what was found: `Helm release longhorn-system/longhorn (chart longhorn 1.9.2)`. */
   subject: string;
   /** True if it has another name or namespace than the add-on, and keeps running next to it. @default false */
   isElsewhere?: boolean;
@@ -49,11 +49,15 @@ const sourceFields: Record<string, string[]> = {
   OCIRepository: ["url"],
 };
 
-/** Removes the parts that the stack has installed, although the state does not have them. */
+/**
+ * Removes from a footprint (the Helm release and objects that an add-on would create) the parts that this stack has
+ * already installed, although the state does not have them.
+ */
 export function withoutOwn({ release, objects, ...rest }: Footprint, owners: Owners): Footprint {
   const own = objects.filter((planned) => {
     const live = owners.inventory.objects.get(idOfObject(planned));
-    // The API server records no manager for an object that is applied with only its name.
+    // The API server records no manager for an object that is applied with only its name, so such an object counts as
+    // the stack's own.
     return live && (owners.owns(live, rest.name) || (managersOf(live).length === 0 && isBare(planned)));
   });
   const isTheirNamespace = ({ kind, metadata }: KubernetesObject): boolean =>
@@ -105,7 +109,7 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
     if (owners.owns(live, planned.name)) return [];
     const isElsewhere = !same.includes(live);
     const obstacle = isElsewhere ? secondDriver(live.metadata.namespace) : delivery(live, owners);
-    // The purpose of this add-on is to replace what Talos has deployed.
+    // An add-on that exists to replace what Talos has deployed does not conflict with Talos' objects.
     const isOfTalos = keptBy === "Talos" && !originOf(live).release;
     const isHarmless = isElsewhere && !obstacle && !collides(planned, live.metadata, owners.inventory);
     const isNamed = charts.some((each) => isHarmless || !each.isHarmless);
@@ -115,7 +119,7 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
 }
 
 function unsupportedStep({ chart, version = "" }: ChartPlace, planned: PlannedRelease): Obstacle | undefined {
-  // Flux appends the digest of an OCI chart, and no repository has that version.
+  // Strip the digest that Flux appends to the version of an OCI chart, because no repository has that version.
   const running = version.replace(/\+.*/, "");
   const step = chart === planned.chart && refusedStep(planned.name, running, planned.version ?? "");
   return step ? { kind: "version", addon: planned.name, running, reason: step.reason } : undefined;

@@ -12,7 +12,10 @@ import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
 
 interface NamespaceUse {
   name: string;
-  /** False if the stack file allows the add-on to take it over, and it cannot run otherwise. */
+  /**
+   * Whether the add-on uses the namespace without changing it. False if the add-on may take it over, and needs another
+   * Pod Security level to run.
+   */
   isKept: boolean;
   refusals: Problem[];
   warnings: Problem[];
@@ -25,14 +28,15 @@ export function namespaceUse(footprint: Footprint, owners: Owners, question: Que
   if (!live || live.metadata.deletionTimestamp) return undefined;
   const { name } = namespace;
   const label = live.metadata.labels?.[levelLabel];
-  // An interrupted run, or an engine with the rendered files, has created it with the planned level.
+  // The namespace is the stack's own: an interrupted run, or Argo CD or Flux from the rendered files, has created it
+  // with the planned level.
   if (label === namespace.level && owners.owns(live, addon)) return undefined;
 
   const setting = (key: string): unknown => valueAt(question.entries, [addon, key]);
-  // The default of Talos.
+  // Without a label, Talos' default Pod Security level applies.
   const level = label ?? "baseline";
   const isTooStrict = isStricter(level, namespace.needed);
-  // Without the setting, the level of an own add-on is only a default.
+  // For a user's own add-on without `podSecurity`, the needed level is only an assumption.
   const isNeedKnown = setting("podSecurity") !== undefined || catalogue().some((each) => each.name === addon);
   const exists = `the namespace ${name} already exists with the pod security level ${level}`;
   if (isTooStrict && !namespace.isKept && canTakeOver(addon, name, owners, question)) {
@@ -44,7 +48,7 @@ export function namespaceUse(footprint: Footprint, owners: Owners, question: Que
     message: `${exists}, but the add-on ${isNeedKnown ? "needs" : "may need"} ${namespace.needed}`,
     hint: `to change the level, run ${cli("kubectl")} label namespace ${name} ${levelLabel}=${namespace.needed} --overwrite`,
   });
-  // `render` does not ask the cluster.
+  // `render` does not ask the cluster, so the user must set `keepNamespace` to keep the namespace's labels.
   const ofGit = problemIf(!isByPulumi(delivery) && setting("keepNamespace") !== true, {
     path,
     message: `${exists}, and the files of \`render\` would change its labels`,

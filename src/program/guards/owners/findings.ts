@@ -1,4 +1,4 @@
-/** Compares new add-ons with the running cluster, and words the refusals. */
+/** Finds what other tools have installed in the place of new add-ons, and writes the refusals and warnings. */
 
 import { hasCephDrivers } from "../../../addons/ceph-drivers.ts";
 import { deliveries, deliveryNamed } from "../../../addons/delivery/delivery.ts";
@@ -149,7 +149,7 @@ function effectOf({ release }: Footprint, conflicts: Conflict[]): string {
     : `${installs} over them, so check that the software supports this change of its version`;
 }
 
-/** Reports an engine in `provided` that the cluster does not have. */
+/** Reports a tool such as Argo CD or Flux that the setting `provided` lists, but that the cluster does not have. */
 function missingEngines({ footprints, provided }: Question, { namespaces, missingTypes }: Inventory): Problem[] {
   return deliveries().flatMap(({ name: engine, installation }) => {
     if (!installation) return [];

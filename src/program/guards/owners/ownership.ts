@@ -21,7 +21,10 @@ import { type Findings, findForeign, type Question } from "./findings.ts";
 
 const subject = "whether another tool has installed the new add-ons and objects";
 
-/** Returns what the plan adds to the state. @param deployed has no resources in an import */
+/**
+ * Returns the Helm releases and objects that the plan newly creates, with the settings that allow a takeover.
+ * @param deployed has no resources in an import
+ */
 export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "resources">): Question {
   const stored = storedObjects(deployed, types.platformAddons);
   const footprints = [
@@ -54,7 +57,8 @@ export async function checkOwners(stack: string, plan: ClusterPlan, deployed: De
   if (pulumi.runtime.isDryRun())
     return [finding.unknown(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`)];
 
-  // This run can be the one that repairs the cluster, or renews its credentials.
+  // Check later instead of refusing now, because this run can be the one that repairs the cluster or renews its
+  // credentials.
   checkLater(plan.facts.name, {
     name: "owners",
     event: "beforeCreate",

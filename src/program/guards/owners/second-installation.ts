@@ -5,7 +5,7 @@ import { catalogue } from "../../../catalogue/index.ts";
 import { isOfRelease, originOf } from "../../../operations/observed/origin.ts";
 import type { Inventory, LiveObject } from "../../../operations/observed/owner-inventory.ts";
 
-/** Charts of the catalogue that serve the whole cluster, although they have no definitions and no driver. */
+/** Charts of built-in add-ons that serve the whole cluster, although they have no CRDs and no CSI driver. */
 const clusterCharts = `argocd-agent-agent argocd-agent-principal coredns ingress-nginx istiod kubelet-csr-approver
   metrics-server nvidia-device-plugin openbao reloader spegel ztunnel`.split(/\s+/);
 

@@ -25,7 +25,10 @@ export function endpointFindings(
   return [...refusals(...problems.map(describeEndpointProblem)), ...unknowns];
 }
 
-/** Checks whether the resources of a group that has left the stack file can be deleted in order. */
+/**
+ * Checks whether the resources of a group (hosts with their own API endpoint) can be deleted properly, now that the
+ * group has left the stack file.
+ */
 export async function checkFormerGroup(
   old: StoredGroup,
   { proxmox }: SharedConfig,
@@ -36,7 +39,8 @@ export async function checkFormerGroup(
   const placed = resources.filter((each) => old.hosts.includes(hostOf(each) ?? ""));
   const forget = `\`${orrery(`forget-host ${old.hosts.join(" ")}`)}\``;
   if (old.hosts.some((host) => proxmox.hosts[host])) {
-    // Its old provider now reaches the other group, whose objects have the same names.
+    // The hosts have joined another group. Refuse to delete the old group's objects: its Pulumi provider now reaches
+    // the other group, whose objects have the same names.
     if (!resources.some((each) => isOfGroup(each, suffix))) return [];
     return refusals(
       `${hosts} had a separate endpoint, and the state still has its firewall or its mappings; run ${forget}, then \`up\` again`,
@@ -58,7 +62,10 @@ export async function checkFormerGroup(
   return [];
 }
 
-/** Returns whether a resource is the firewall, a security group or a mapping of the group with a suffix, which can be empty. */
+/**
+ * Returns whether a resource is the firewall, a security group or a mapping of a group.
+ * @param suffix ends the names of that group's resources, and can be empty
+ */
 function isOfGroup({ type, urn, outputs }: Resource, suffix: string): boolean {
   const name = nameOf(urn);
   if (type === types.securityGroup) return name.endsWith(`-security-group${suffix}`);

@@ -1,4 +1,7 @@
-/** The open decisions that only Proxmox VE can reveal. */
+/**
+ * Asks Proxmox VE for the open decisions that the stack file alone does not show. An open decision is a risk that the
+ * user must either fix, or accept in `acceptRisks`.
+ */
 import { needsRealCluster } from "../../../config/command-name.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -19,8 +22,8 @@ export async function hostDecisions(api: Client, plan: ClusterPlan, warn: Warn):
 
 /**
  * Returns a decision if the VM ID that owns proxmox-csi's volumes is still free. Orrery's token can't reserve the ID,
- * because it only creates VMs in its pool. While Proxmox VE forbids the ID, neither another guest nor the placeholder
- * VM can get it.
+ * because it only creates VMs in its pool. The user reserves it by creating an empty placeholder VM. If Proxmox VE
+ * forbids the ID, no guest can get it, so there is nothing to decide.
  */
 async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);

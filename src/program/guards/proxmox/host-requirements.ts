@@ -20,8 +20,8 @@ interface NewVm {
 }
 
 /**
- * Refuses planned VMs that the hosts cannot run.
- * Only new VMs and new members of high availability cause requests.
+ * Refuses planned VMs that the hosts cannot run. It only asks Proxmox VE about new VMs, and about VMs that newly get
+ * high availability (HA).
  */
 export async function checkHostRequirements(
   api: ProxmoxApi,
@@ -46,7 +46,10 @@ export async function checkHostRequirements(
   return (await Promise.all(found)).flat();
 }
 
-/** Rules and the option `failback` came with pve-ha-manager 5. Source: github.com/proxmox/pve-ha-manager, debian/changelog. */
+/**
+ * Refuses `ha` before Proxmox VE 9, because HA rules and the option `failback` came with pve-ha-manager 5.
+ * Source: github.com/proxmox/pve-ha-manager, debian/changelog.
+ */
 async function checkHaVersion(api: ProxmoxApi, joining: NodePlan[]): Promise<Finding[]> {
   if (joining.length === 0) return [];
   const found = await observe(() => api.of(haHost(joining)).call<{ release: string }>("GET", "/version"));
@@ -70,7 +73,7 @@ async function checkNewIds(api: ProxmoxApi, vms: NewVm[]): Promise<Finding[]> {
   return refusals(`Proxmox VE would reject the VM ID of ${joinTruncated(found.value, 3)}; ${enforcedIdsHint}`);
 }
 
-/** @param vms on the same storage */
+/** Refuses new VMs whose ID still has a leftover volume. @param vms on the same storage */
 async function checkLeftovers(api: ProxmoxApi, vms: NewVm[]): Promise<Finding[]> {
   const { host = "", storage = "" } = vms[0] ?? {};
   const volumes = await observe(() => volumesOn(api, host, storage));

@@ -41,7 +41,8 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   const taken = other && `the VM ID of ${name} is now used by ${describeGuest(other)}`;
   const isTaken = other !== undefined && urns.length > 0;
   const refuse = (problem: string): VmDecision => ({ action: "refuse", problem, isTaken });
-  // The deletion of a missing VM deletes all volumes with its ID, which a VM that was renumbered by hand still has.
+  // Drop the resources from the state instead of deleting them. Deleting a missing VM deletes all volumes with its ID,
+  // which a VM that was renumbered by hand still uses.
   const leave = (finding: string | undefined): VmDecision =>
     finding !== undefined && urns.length > 0 ? { action: "drop", finding } : { action: "keep" };
 
@@ -55,7 +56,8 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   if (ownership.kind === "copied") {
     const copy = `${place} is a clone or a backup of ${name} with a new identity`;
     if (!wanted) return leave(`${copy}, so it stays`);
-    // On a running VM, a new MAC address unplugs the NIC, which fails without the guest's help.
+    // The user must stop the VM first. On a running VM, a new MAC address unplugs the NIC, which fails without the
+    // guest's help.
     const confirm = [`stop it, run \`${identityCommand(claim, wanted, guest)}\` on ${guest.host}, start it`];
     if (guest.vmId !== wanted.vmId) confirm.push(`set ${overridesFor(claim, wanted, guest)}`);
     return refuse(
@@ -72,7 +74,8 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   }
   if (!isAdopted) return leave(`${finding}, which stays; delete it yourself, or it can join the cluster again`);
   if (urns.length === 0) return { action: "keep" };
-  // Each endpoint has its own provider, which takes an existing VM over when it creates it.
+  // Behind another API endpoint, drop the resources: that endpoint has its own Pulumi provider, which takes the
+  // existing VM over when it creates the resource.
   const isSameEndpoint = isSameVm(guest, { vmId: guest.vmId, host: claim.host });
   return isSameEndpoint ? { action: "adopt", finding, guest } : { action: "drop", finding };
 }

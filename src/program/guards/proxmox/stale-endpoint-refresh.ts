@@ -1,6 +1,7 @@
 /**
- * Finds what a refresh has done at the former endpoint of a host. A refresh runs no program, and the provider searches for
- * a VM by its ID alone: it removes the VM from the state, or stores another VM with that ID in its place. Pure functions.
+ * Finds the damage that `pulumi refresh` does to the state when it asks a host's former API endpoint. A refresh runs no
+ * program, and the provider searches for a VM by its ID alone: it removes the VM from the state, or stores another VM
+ * with that ID in its place. Pure functions.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmRead`).
  */
 import { correctionHint, orrery } from "../../../config/command-name.ts";
@@ -10,7 +11,7 @@ import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
 
 type Nodes = Pick<Deployed, "nodes">;
 
-/** Returns the nodes for which the state has a VM of another group. */
+/** Returns the nodes for which the state has a VM from behind another endpoint than that of their planned host. */
 export function misreadNodes({ nodes }: Nodes, server: ProxmoxServer): [string, DeployedNode][] {
   return [...nodes].filter(([, { vmName, host = "", plannedHost = "" }]) => {
     return vmName !== undefined && separation(server, [host, plannedHost]) !== undefined;

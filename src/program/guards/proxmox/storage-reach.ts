@@ -30,7 +30,10 @@ export const exposed: Record<string, string> = {
 
 type Warn = (text: string) => void;
 
-/** Returns a decision for each token of pods that reaches more than it needs. A host that is down is skipped. */
+/**
+ * Returns an open decision (a risk that the user must fix, or accept in `acceptRisks`) for each API token in the
+ * cluster that reaches more than it needs. A host that is down is skipped.
+ */
 export async function storageDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const decisions: Decision[] = [];
   for (const feature of featureChecks()) decisions.push(...((await feature.storageDecisions?.(api, plan, warn)) ?? []));
@@ -74,7 +77,10 @@ export async function reachOfOwnToken(api: Client, storage: string, hosts: strin
   return (await contentOf(api, storage, hosts)).flatMap((type) => exposed[type] ?? []);
 }
 
-/** Finds the role that older token scripts granted. The script does not revoke it, because another site can share the user. */
+/**
+ * Returns a decision if Orrery's own token can delete backups or disks, through the role that older scripts of
+ * `orrery tokens` granted. The current script does not revoke that role, because another site can share the user.
+ */
 export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const { config, shared, facts } = plan;
   if (shared.retiredImages === "remove") return [];
@@ -86,7 +92,7 @@ export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Wa
     for (const [storage, users] of Map.groupBy(members, (host) => imageStorageOf(shared.proxmox, host))) {
       const name = riskName("token-reaches", storage);
       if (config.acceptRisks?.[name]) continue;
-      // The run reports a host that is down.
+      // Skip a host that does not answer, which another check reports.
       const reach = await observe(() =>
         reachOfOwnToken(group, storage, users).catch((error) => (isSilence(error) ? [] : Promise.reject(error))),
       );
@@ -94,7 +100,8 @@ export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Wa
       if (!reach.isKnown || reach.value.length === 0) continue;
       const account = (await group.account?.()) ?? "<user>";
       const user = account.replace(/!.*/, "");
-      // Pods need the privilege, and their tokens have their own decisions.
+      // Skip a Proxmox VE user whose tokens are also used by pods. They need the privilege, and have their own
+      // decisions.
       if (expectedSecrets(plan).some(({ secret }) => secret?.tokenId?.startsWith(`${user}!`))) continue;
       const risk = `${account} can read and delete the ${reach.value.join(" and ")} on ${storage}, and only \`images --prune\` needs that`;
       const script = orrery(account === user ? "tokens" : `tokens --token-id ${shellWord(account)}`);
@@ -113,7 +120,10 @@ function riskName(kind: string, storage: string): string {
   return `${kind}-${storage.replace(/[^\w-]/g, "-")}`;
 }
 
-/** @throws Error if none of the hosts lists the storage */
+/**
+ * Returns the content types of a storage, from the first host that lists it.
+ * @throws Error if none of the hosts lists the storage
+ */
 export async function contentOf(api: Client, storage: string, [host, ...others]: string[]): Promise<string[]> {
   try {
     const all = await clientOf(api, host).call<{ storage: string; content: string }[]>("GET", `/nodes/${host}/storage`);

@@ -1,4 +1,7 @@
-/** The steps of a cluster's program that compare its VMs with their records. */
+/**
+ * Compares a cluster's VMs in Proxmox VE with their records: the identities, such as UUIDs, that the state stores for
+ * them.
+ */
 
 import { RunError } from "@pulumi/pulumi";
 import type { Deployed } from "../../../model/facts.ts";
@@ -37,7 +40,7 @@ export function withVmRecords<T extends Deployed>(deployed: T, ownVms: OwnVms, o
   const vmRecords = recordsAtStart(deployed, owned, planned);
   ownVms.begin(vmRecords, planned, owned);
   if (vmRecords.revision === 0) return deployed;
-  // Records alone change no resource, so `orrery up` would end after its preview.
+  // Changed records change no resource, so tell `orrery up` not to end after its preview.
   if (vmRecords !== deployed.vmRecords) sendReport({ kind: "outdated-records" });
   return { ...deployed, vmRecords };
 }

@@ -1,4 +1,7 @@
-/** Finds the Ceph pools that a change removes where no hook of their chart can refuse that. Pure functions. */
+/**
+ * Finds the Ceph pools that a change removes from charts that Pulumi does not install itself, so that no Pulumi hook
+ * can refuse the removal. Pure functions.
+ */
 import { type CephPool, isInPool, removedPools } from "../../../addons/plan/ceph-pool-values.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import type { VolumeObject } from "../../../operations/clients/objects.ts";

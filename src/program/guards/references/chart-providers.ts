@@ -1,4 +1,7 @@
-/** Finds the providers in the templates of planned charts, which the plan itself does not show. */
+/**
+ * Renders the planned charts to find their providers, which the plan itself does not show. A provider here is an object
+ * that other objects refer to, such as a StorageClass or an Issuer.
+ */
 import { provideArchives } from "../../../addons/charts/provide-archives.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
@@ -19,7 +22,8 @@ const chartsAtOnce = 4;
 export type ChartReader = (release: PlannedRelease) => Promise<KubernetesObject[]>;
 
 /**
- * Renders without a cluster, and with references in the place of secrets. The check of charts reports what fails here.
+ * Returns a reader that renders without a cluster, and leaves references to secrets unresolved. It ignores failures,
+ * which the check of Helm releases reports.
  * @param folder of the project
  */
 export function chartReader(folder: string): ChartReader {
@@ -39,9 +43,10 @@ export function chartReader(folder: string): ChartReader {
 }
 
 /**
- * Adds the providers of the planned charts to a change. Skips the catalogue's unchanged charts, whose objects are live.
+ * Adds the providers of the planned charts to a change. Skips unchanged built-in charts, whose objects can be read from
+ * the cluster.
  * @param releases of all clusters
- * @param owners Helm releases that have already adopted a withdrawn object, as after a run that has stopped
+ * @param owners Helm releases that have already adopted an object that the change removes, as after an interrupted run
  */
 export async function withChartProviders(
   change: PlatformChange,

@@ -1,4 +1,7 @@
-/** Reads what the add-ons of a stack's own cluster deliver before and after a change. Pure functions. */
+/**
+ * Lists the chart values and objects that each add-on puts into the stack's own cluster, before and after a change.
+ * Pure functions.
+ */
 import type { AddonPlan, NodePlan, Values } from "../../../addons/addon.ts";
 import { archivePath } from "../../../addons/charts/archive.ts";
 import { addonOfResource } from "../../../addons/delivery/object-names.ts";
@@ -47,14 +50,14 @@ export interface PlatformChange {
   stored?: { ofOrrery: ReadonlySet<string>; ofProgram: ReadonlySet<string> };
 }
 
-/** The objects of the last rendering. The state has nothing of what only Git manages. */
+/** The objects that `render` last wrote to Git. The state has nothing of what only Git manages. */
 export interface InGit {
   /** For Argo CD and Flux in the stack's own cluster, by add-on. */
   addons: ReadonlyMap<string, readonly KubernetesObject[]>;
   downstream: readonly Partial<KubernetesObject>[];
 }
 
-/** Features read their own fields of the plan. */
+/** The parts of the plan that the checks need. The rest is optional, and only read by features. */
 export type PlatformPlan = Pick<ClusterPlan, "addons" | "config" | "facts"> & Partial<ClusterPlan>;
 
 export function ownChange(plan: PlatformPlan, deployed: Deployed, inGit?: InGit): PlatformChange {
@@ -74,7 +77,8 @@ export function ownChange(plan: PlatformPlan, deployed: Deployed, inGit?: InGit)
       if (isOtherChart(plan, deployed, addon)) return true;
       const [old, next] = [before, after].map((all) => all.find(({ name }) => name === addon)?.values);
       if (old === undefined) return gitChartStates(plan, deployed)(addon) === "changed";
-      // Unlike the chart's resource, the record has no secrets and no template expressions.
+      // Also compare with the values that the last run has recorded. Unlike the chart's resource, they have no secrets
+      // and no template expressions.
       return ![old, deployed.records?.().values[addon]].some((each) => each && hasSameValues(each, next));
     },
     get stored() {
@@ -115,7 +119,7 @@ function planned({ name, namespace, chart, values, objectsBefore, objects }: Add
 function storedDeliveries(cluster: string, deployed: Deployed): Delivered[] {
   const resources = (deployed.resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
   const objects = resources.flatMap(({ name, outputs }) => {
-    // The outputs also have the defaults of the API server.
+    // Prefer the stored inputs, because the outputs also have the defaults of the API server.
     const object = [outputs[inputsField], outputs].find(isObject);
     const addon = object && addonOfResource(cluster, name, { kind: object.kind, ...object.metadata });
     return addon ? { addon, object } : [];

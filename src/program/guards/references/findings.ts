@@ -12,7 +12,9 @@ interface Context {
   /** Name of a downstream cluster; undefined for the stack's own. */
   cluster: string | undefined;
   allowDataLoss: readonly string[];
-  /** Whether a recovery makes the change, which must not stop halfway for it. */
+  /**
+   * Whether `orrery recover` makes the change. Refusals then become warnings, because a recovery must not stop halfway.
+   */
   isRecovery: boolean;
 }
 

@@ -51,7 +51,7 @@ export function judgeReassignment(
   const affected = services.filter((each) => isLostWith(each));
   const staying = affected.filter((each) => !isLostWith(each, planned));
   const movesAll = compareVersions(version, keepsWhenWidened) < 0;
-  // These Services get the first free address, even if a pinned Service has had it until now.
+  // Services that request no fixed address get the first free one, even if a pinned Service has had it until now.
   const moving = affected.filter(
     (each) => requestedAddresses(each).length === 0 && (movesAll || !staying.includes(each)),
   );

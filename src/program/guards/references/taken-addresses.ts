@@ -32,7 +32,7 @@ export function newRequests({ before, after }: PlatformChange): AddressRequest[]
   if (before.length === 0 || !after.some(({ name }) => name === "cilium")) return [];
   const keyOf = ({ object, address }: AddressRequest): string => `${idOfObject(object)} ${address}`;
   const known = new Set(before.flatMap(requestsOf).map(keyOf));
-  // The state has nothing of an add-on that only Git manages.
+  // Skip add-ons that only Git manages, because the state does not show which addresses they requested before.
   const isUnknown = (addon: string): boolean =>
     before.some(({ name, values, objects }) => name === addon && values === undefined && objects.length === 0);
   return after.flatMap(requestsOf).filter((each) => !known.has(keyOf(each)) && !isUnknown(each.addon));

@@ -79,7 +79,7 @@ async function findingsOf(
   const findingsIn = (next: PlatformChange): Traced[] =>
     [...withdrawalsOf(next), ...pools].flatMap((withdrawal) => {
       const users = live.isKnown ? { ...live, value: usersOf(withdrawal, next, live.value) } : live;
-      // Not even a recovery deletes a pool with its data.
+      // A recovery may override other refusals, but not the deletion of a Ceph pool with its data.
       const context = { cluster: next.cluster, allowDataLoss, isRecovery: isRecovery && !pools.includes(withdrawal) };
       const addons = next.cluster ? undefined : [withdrawal.addon, withdrawal.rule.enabledBy?.addon ?? []].flat();
       return judge(withdrawal, users, context).map((finding) => ({ ...finding, addons }));

@@ -1,4 +1,7 @@
-/** Finds the live objects that depend on what a change takes away. Pure functions. */
+/**
+ * Finds the live objects ("users") that depend on something that a change removes or restricts (a "withdrawal"), such
+ * as the PVCs of a StorageClass. The object that they depend on is their "provider". Pure functions.
+ */
 
 import { hasSameValues } from "../../../addons/delivery/stored-inputs.ts";
 import { builtInNamespaces } from "../../../addons/plan/own-addons.ts";

@@ -1,4 +1,7 @@
-/** Decides what a change takes away from a cluster that users' objects can refer to. Pure functions. */
+/**
+ * Finds the withdrawals of a change: the providers that it removes or restricts. A provider here is something from an
+ * add-on that users' objects can refer to, such as a StorageClass or a Gateway. Pure functions.
+ */
 import type { ProvidedClass } from "../../../addons/addon.ts";
 import { classPolicies } from "../../../addons/plan/chart-classes.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
@@ -15,19 +18,22 @@ interface Provider {
   addon: string;
   object: KubernetesObject;
   rule: Rule;
-  /** True if only the catalogue lists it. The cluster need not have an object for it. */
+  /**
+   * True if it is known from the add-on's catalogue entry or Helm release, not from a manifest. The cluster need not
+   * have an object for it.
+   */
   isDeclared: boolean;
 }
 
 export interface Withdrawal extends Provider {
-  /** False if it stays, but serves fewer users. */
+  /** False if the provider stays, but serves fewer objects. */
   isRemoved: boolean;
 }
 
 /** Kinds whose objects have a namespace. A custom add-on also gives its namespace to the others. */
 const namespacedKinds = ["Gateway", "Issuer", "NetworkAttachmentDefinition", "SecretStore"];
 
-/** The capabilities in `provided` and `provides`, by kind. */
+/** Returns, for each kind, how the settings `provided` and `provides` name an object of that kind. */
 const capabilities: Record<string, (name: string) => string> = {
   APIService: () => "metrics",
   Controller: (group) => `crd:${group}`,
@@ -51,7 +57,8 @@ export function withdrawalsOf({ before, after, provided }: PlatformChange): With
     if (!isInEffect(object, before)) return [];
     const next = planned.get(idOfObject(object));
     if (next) return rule.narrows(object, next) || !isInEffect(next, after) ? { ...provider, isRemoved: false } : [];
-    // Another tool can take the place of a whole add-on. `provided` can also name a manifest that is now deleted.
+    // Only trust `provided` if a whole add-on is removed, whose place another tool can take. Otherwise, the entry can
+    // name the very manifest that is now deleted.
     const isOfRemoved = provider.isDeclared && !after.some(({ name }) => name === provider.addon);
     const isReplaced = isOfRemoved && provided.includes(capabilities[object.kind]?.(object.metadata.name) ?? "");
     return isReplaced ? [] : { ...provider, isRemoved: true };

@@ -71,7 +71,7 @@ export async function checkLostResources(
   const images = resources
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
-  // A removed host is often dead, so the states stand in for the drives that cannot be read.
+  // A removed host is often dead, so the clusters' states say which images are in the CD drives that cannot be read.
   const used =
     images.length > 0 ? (await filesInDrives(clusters, proxmox, await statesOfPrograms(clusters, stacks))).files : [];
   const losses = {
@@ -87,7 +87,8 @@ export async function checkLostResources(
       .filter(([, { network }]) => what !== "network" || network.mode === "sdn")
       .map(([stack, config]) => ({ stack, names: nodesWithVms(config, config.name ?? stack, guests) }))
       .filter(({ names }) => names.length > 0);
-    // The network of a cluster without a stack file is unknown. Proxmox VE itself keeps a zone that has VNets.
+    // A cluster without a stack file may use the zone, so its VMs count too. That is not needed for a renamed zone,
+    // because Proxmox VE itself refuses to delete a zone that has VNets.
     const known = Object.entries(clusters).flatMap(([stack, config]) => namesOf(stack, config));
     const unknown = what === "network" && isRenamed ? [] : await unknownVmsIn(guests, known, proxmox);
     if (unknown.length > 0) users.push({ stack: "<stack>", names: unknown });
@@ -103,7 +104,10 @@ export async function checkLostResources(
   return [];
 }
 
-/** Keeps the images and the firewall of a group that has left the stack file while clusters have VMs there. */
+/**
+ * Refuses to remove a group of hosts (with its own API endpoint), and so its images and firewall, while clusters have
+ * VMs there.
+ */
 export async function checkUsedGroups(
   { clusters, shared }: StackFiles,
   { former }: ProxmoxGroups,
@@ -120,7 +124,8 @@ export async function checkUsedGroups(
       `${vms[0]?.host} is no longer in proxmox.hosts, but still has the VMs of ${vms.map(({ name }) => name).join(", ")}; add it again until these nodes are removed`,
     );
   }
-  // A refusal would have no way out if the stack is unrelated and has other keys.
+  // Only warn about unreadable states. The user could not resolve a refusal if the stack is unrelated, and is encrypted
+  // with other keys.
   return unread
     .sort()
     .map((stack) =>
@@ -179,7 +184,7 @@ export async function keepUnknownImages(
   return { ...shared, retiredImages: "keep" };
 }
 
-/** Keeps them as well if a VM that can have one in its drive cannot be read. */
+/** Also keeps the former boot images if a VM cannot be read, because it can have one in its CD drive. */
 async function keepUnreadImages(shared: SharedConfig, { api }: Proxmox): Promise<SharedConfig> {
   const unknown = await readReferences(api, mediaIn, ({ isVm }) => isVm).then(blindSpot, messageOf);
   if (!unknown) return shared;
@@ -208,7 +213,7 @@ function unknownVmsIn(guests: readonly Guest[], known: readonly string[], { api 
 }
 
 /**
- * Returns the boot images in drives, and those that new and replaced VMs need while their cluster keeps its release.
+ * Returns the boot images in drives, and those that new and replaced VMs need while their cluster postpones an upgrade.
  * If a drive cannot be read, any image can be needed, so it warns and returns undefined.
  */
 export async function neededFiles(
@@ -218,7 +223,7 @@ export async function neededFiles(
 ): Promise<string[] | undefined> {
   const waiting = Object.entries(clusters).filter(([, config]) => canKeepRelease(config));
   const states = await Promise.all(waiting.map(([stack]) => readStateOf(stack)));
-  // Only its program knows whether such a cluster waits.
+  // Include all clusters that a program defines, because only that program knows whether they postpone an upgrade.
   const ofPrograms = await statesOfPrograms(clusters, stacks);
   const kept = [...states, ...ofPrograms].flatMap((state) =>
     Object.values(deployedIn(state).release?.published?.fileIds ?? {}),

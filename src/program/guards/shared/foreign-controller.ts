@@ -35,7 +35,7 @@ export async function checkForeignController(config: SharedConfig, context: ApiC
     const isUnchanged = stored.asn === sdn?.asn && isSameSet(stored.peers, evpnPeers(config, stored.peers));
     const problem = await observe(() => foreignControllerProblem(config, context));
     if (problem.isKnown) return refusals(problem.value);
-    // A run without changes does not need Proxmox VE.
+    // Without a change to the controller, the run does not need Proxmox VE, so the failed request is not reported.
     return isUnchanged ? [] : [unchecked(problem.reason)];
   }
   if (!sdn) return [];
@@ -43,8 +43,8 @@ export async function checkForeignController(config: SharedConfig, context: ApiC
   if (!all.isKnown) return [unchecked(all.reason)];
   const found = all.value.find(({ controller, state }) => controller === sdn.controller && state !== "deleted");
   if (!found) return [];
-  // The finalizer is created after this check and before the controller, and the SDN isn't applied until the controller
-  // is recorded. So a pending controller next to a stored finalizer is Orrery's leftover.
+  // The resource `sdn-finalizer` is created after this check and before the controller, and the SDN isn't applied until
+  // the controller is recorded. So a pending controller next to a stored finalizer is Orrery's leftover.
   const hasStarted = outputsOf(context, types.sdnApplier, "sdn-finalizer") !== undefined;
   if (hasStarted && found.state === "new" && Number(found.pending?.asn) === sdn.asn) return [];
   return refusals(
@@ -70,10 +70,11 @@ export async function foreignControllerProblem(
   const peers = text.split(/[,;\s]+/);
   if (Number(asn) === config.sdn?.asn && isSameSet(peers, evpnPeers(config, peers))) return undefined;
   if (zone && (await existingObjects(api, [zone])).length > 0) return undefined;
-  // The first `up` was interrupted before it applied the SDN.
+  // The controller is Orrery's: the first `up` was interrupted before it applied the SDN.
   if (found.state === "new" && !outputsOf(context, types.sdnApplier, "sdn-applier")) return undefined;
   if (!zone && !found.state) {
-    // A removal was interrupted after the zone's deletion, which is only applied after the controller's.
+    // The controller is still Orrery's if a removal was interrupted: the zone's deletion then stays pending, because
+    // the SDN is only applied after the controller's deletion.
     const zones = await api.call<{ controller?: string; state?: string }[]>("GET", "/cluster/sdn/zones?pending=1");
     if (zones.some((each) => each.controller === controller.id && each.state === "deleted")) return undefined;
   }

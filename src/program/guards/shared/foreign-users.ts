@@ -1,4 +1,7 @@
-/** Keeps the VNets, the zone and the boot images of the stack `shared` while guests of others use them. */
+/**
+ * Keeps the VNets, the zone and the boot images of the stack `shared` while VMs or containers that Orrery does not
+ * manage use them.
+ */
 import type { ApiContext } from "../../../../components/network/api-resources.ts";
 import { leavingHostsProblem, usedVnetsProblem, usedZoneProblem } from "../../../../components/network/sdn-users.ts";
 import { storedSdn } from "../../../../components/network/stored-sdn.ts";

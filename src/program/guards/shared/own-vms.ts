@@ -16,6 +16,6 @@ async function isOwn({ host, vmId, tags = [] }: Guest, api: Pick<ProxmoxApi, "ca
   // The machines of downstream clusters keep the tags of their VM template.
   if (tags.some((tag) => tag.startsWith("orrery-"))) return true;
   const config = await observe(() => api.call<{ description?: string }>("GET", `/nodes/${host}/qemu/${vmId}/config`));
-  // A VM that cannot be read must not lose its network or its boot image.
+  // A VM that cannot be read counts as Orrery's, so that it does not lose its network or its boot image.
   return !config.isKnown || isNodeDescription(config.value.description ?? "");
 }

@@ -7,8 +7,8 @@ import { isSameDevice } from "../../../talos/nodes/node-devices.ts";
 type Releases = SharedConfig["releases"];
 
 /**
- * Finds PCI and USB devices that the mappings list more than once.
- * Two names for a device can be intended, and the plans of clusters refuse two nodes that use it.
+ * Finds PCI and USB devices that the mappings list more than once. This is only a warning: two names for a device can
+ * be intended, and the plans of clusters refuse two nodes that use it.
  */
 export function repeatedDevices({ proxmox }: SharedConfig): Problem[] {
   return (["PCI", "USB"] as const).flatMap((kind) => {
@@ -29,7 +29,8 @@ export function repeatedDevices({ proxmox }: SharedConfig): Problem[] {
 }
 
 export function extensionHazards(releases: Releases, published: Releases): Hazard[] {
-  // An upgrade starts with a copy of a release, under any name.
+  // Compare with all published releases, because users start an upgrade by copying a release under a new name, with its
+  // mistakes.
   const known = Object.entries(published).flatMap(([name, release]) => extensionProblems(name, release));
   return Object.entries(releases)
     .flatMap(([name, release]) => extensionProblems(name, release))

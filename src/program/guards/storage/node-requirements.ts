@@ -15,9 +15,9 @@ import type { ClusterPlan } from "../../plan/plan.ts";
 import { formerHosts, plannedLabels, setsTopology } from "./planned-labels.ts";
 
 /**
- * Checks that the planned nodes meet the needs of the storage add-ons.
- * An `up` can be the repair of a cluster that does not answer. The gate then changes no node that runs pods.
- * @param schematic of the planned release
+ * Checks that the planned nodes meet the needs of the storage add-ons. A cluster that does not answer is not refused,
+ * because this `up` can be its repair. The health check before each node then blocks changes to nodes that run pods.
+ * @param schematic ID of the Talos image of the planned release
  */
 export async function checkStorageFit(
   plan: ClusterPlan,
@@ -59,7 +59,7 @@ function storagesOf({ addons }: ClusterPlan, deployed: Deployed): FitPlan["stora
     const { layout } = catalogue().find((each) => each.name === name) ?? {};
     if (!layout) return [];
     const chart = deployed.chartOf?.(name);
-    // This run does not apply the values that Git has, and it cannot compare values that the state lacks.
+    // Treat the values as unchanged if Git delivers them, which this run does not apply, or if the state lacks them.
     const before = chart?.values ?? (chart || fromGit ? values : undefined);
     return { addon: name, ...layout(values), before: before && layout(before) };
   });
@@ -82,7 +82,8 @@ function canLoseNodes({ config, facts: { nodes } }: ClusterPlan, deployed: Deplo
 function fitNode(node: NodePlan, { config, facts }: ClusterPlan, running: readonly StorageNode[]): FitNode {
   const { name, role, vm, settings, isKept, isOffline = false } = node;
   const current = running.find((each) => each.name === name);
-  // The patches of a kept node decide, unless the stack file allows pods.
+  // A node that keeps its imported configuration keeps its current control plane taint, unless the stack file allows
+  // pods.
   const hasRoleTaint = isKept ? current?.taints.includes(controlPlaneTaint) : role === "controlplane";
   const isReserved = hasRoleTaint && !facts.podsOnControlPlanes && !patchesAllowPods(config, node);
   const planned = (settings.taints ?? []).filter(keepsPodsAway).map(({ key }) => key);
@@ -99,7 +100,7 @@ function fitNode(node: NodePlan, { config, facts }: ClusterPlan, running: readon
 
 /**
  * Returns whether this run starts an upgrade that reboots nodes. An upgrade that has already begun can be past its
- * reboots, so it is left to the gate.
+ * reboots, so it is left to the health check before each node.
  */
 function beginsReboots({ config, facts }: ClusterPlan, deployed: Deployed, schematic: string | undefined): boolean {
   const { release: before, upgradingTo } = deployed;

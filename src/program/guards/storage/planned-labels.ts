@@ -41,7 +41,7 @@ export function plannedLabels(
 ): LabeledNode {
   const { name, vm, settings } = node;
   const current = running.find((each) => each.name === name);
-  // A patch can have set a zone that is not a host.
+  // Only predict a new zone if the current one names a former host, because a patch can have set any other zone.
   const followsHost = !current || formerHosts(node, deployed).includes(current.zone ?? "");
   const zone = vm && followsHost && { [zoneLabel]: vm.host };
   // The labels of add-ons override those of the pool, and patches override both.
@@ -58,7 +58,8 @@ export function plannedLabels(
   if (current) return { name, labels };
   const ofPools = all.flatMap((each) => Object.keys(each.settings.labels ?? {}));
   const known = [hostnameLabel, zoneLabel, regionLabel, ...ofPools];
-  // A driver labels each node that it runs on.
+  // A CSI driver labels each node that it runs on, so expect a new node to get the labels that all untainted nodes
+  // have, with unknown values.
   const open = running.filter(({ taints }) => taints.length === 0);
   const ofDrivers = Object.keys(open[0]?.labels ?? {}).filter(
     (key) => !known.includes(key) && open.every((each) => key in each.labels),

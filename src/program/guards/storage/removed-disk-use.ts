@@ -11,7 +11,10 @@ import { unusedVolumes } from "../../../proxmox/vms/attached-disks.ts";
 import { entryOf, removedFrom } from "../../plan/guards/storage/removed-disks.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
-/** Asks the nodes what is on the disks that this run deletes. The VM of an offline node does not change. */
+/**
+ * Asks the nodes what is on the disks that this run deletes. Offline nodes are skipped, because their VMs do not
+ * change.
+ */
 export async function observeRemovedDisks(
   api: Pick<ProxmoxApi, "call">,
   { facts }: Pick<ClusterPlan, "facts">,

@@ -36,7 +36,7 @@ async function checkRemovedStorage(
       machine &&
       volumeDrivers &&
       !addons.some((addon) => addon.name === name) &&
-      // The stack file can have chosen another namespace.
+      // The stack file can have chosen another namespace, so also look for the resources of the add-on's chart.
       [`namespace-${namespace.name}`, name, ...engineKinds().map((kind) => `${name}-${kind}`)].some((resource) =>
         urns.some((urn) => nameOf(urn) === `${cluster}-${resource}`),
       ),

@@ -1,4 +1,6 @@
-/** Keeps new storage add-ons away from user volumes that are not ready. Their data would land on the system disk. */
+/**
+ * Keeps new storage add-ons away from Talos user volumes that are not ready. Their data would land on the system disk.
+ */
 
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { catalogue } from "../../../catalogue/index.ts";
@@ -21,7 +23,10 @@ interface VolumeNeed {
   volumes: Map<string, string[]>;
 }
 
-/** Returns the add-ons that this run installs on user volumes. Installed ones must remain able to change. */
+/**
+ * Returns the add-ons that this run installs on user volumes. Installed add-ons are left out, because they must remain
+ * able to change.
+ */
 export function volumeNeeds(plan: Plan, deployed: Deployed): VolumeNeed[] {
   return plan.addons.flatMap((addon) => {
     const { runsOn } = catalogue().find(({ name }) => name === addon.name) ?? {};

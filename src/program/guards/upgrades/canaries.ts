@@ -1,6 +1,7 @@
 /**
- * Pauses a new release at the nodes in `rollout.canaries`. The cluster is planned with its current release, as for `after`,
- * and only the installers of these nodes come from the new one.
+ * Pauses the upgrade to a new release (a set of Talos, Kubernetes and other versions) after the nodes in
+ * `rollout.canaries`. The cluster is planned with its current release, and only the Talos installers of these nodes
+ * come from the new one.
  */
 import { installerOf } from "../../../../components/talos-image/image-plan.ts";
 import { minorNumber } from "../../../config/compatibility.ts";
@@ -35,7 +36,11 @@ export type PlannedCanaries = NonNullable<Pause["canaries"]>;
 
 const path = "rollout.canaries";
 
-/** @param staged result of `after`. While the cluster waits for another one, its canaries stay as they are. */
+/**
+ * Decides whether the upgrade pauses, and at which nodes.
+ * @param staged set if the cluster waits for another one to upgrade first (the setting `after`). Its canaries then stay
+ * as they are
+ */
 export async function pauseAtCanaries(
   stack: string,
   files: StackFiles,
@@ -60,7 +65,8 @@ async function planPause(
   const { release: before, upgradingTo } = deployed;
   const { nodes: wanted = [], release } =
     (staged ? deployed.canaries : { nodes: rollout?.canaries, release: available.releases[name] }) ?? {};
-  // Without a record of the release, `checkUnpausedUpgrade` asks the nodes.
+  // No pause is possible if no successful `up` has stored the current release. `checkUnpausedUpgrade` then asks the
+  // nodes.
   if (!release || !before?.since || isSameRelease(before, release)) return unpaused;
   const refuse = (message: string, hint = "remove it to upgrade all nodes"): Pause => ({
     problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),
@@ -86,7 +92,7 @@ async function planPause(
   const withNext = { ...available, releases: { ...available.releases, [name]: release } };
   const { plan, problems } = checkCluster(stack, files, { ...existing, published: withNext });
   if (!plan || problems.length > 0) return { problems };
-  // Only the upgrade of a whole cluster records a schematic.
+  // A stored schematic (the ID of the Talos image) shows that the upgrade has begun for the whole cluster.
   if (upgradingTo?.schematic !== undefined && !staged) {
     return refuse(
       "cannot pause an upgrade that has begun for all nodes",
@@ -97,7 +103,8 @@ async function planPause(
     const hint = "remove it, and first deploy a release that only changes Kubernetes";
     return refuse(`Talos ${release.talos} does not support Kubernetes ${before.kubernetes}, which canaries keep`, hint);
   }
-  // The current release takes the name of the new one, also for downstream clusters. Tenants can name any release.
+  // During the pause, the new release's name stands for the current versions, also for downstream clusters. So refuse
+  // if one of them uses that name. With Crossplane, tenants can name any release.
   const isNamed =
     downstream?.crossplane || Object.values(downstream?.clusters ?? {}).some((each) => each.release === name);
   if (before.name !== name && isNamed) {
@@ -156,7 +163,7 @@ function strandedNodes({ nodes }: ClusterFacts, canaries: readonly string[], dep
 
 /** Returns why canaries cannot return to an older Talos: another minor version can have changed the data of etcd. */
 export function returnProblem({ canaries }: Deployed, facts: ClusterFacts, planned?: Canaries): string | undefined {
-  // After a failure, only the nodes know what they run, and the upgrade asks them.
+  // After a failed run, only the nodes know what they run, so leave the check to the upgrade, which asks them.
   if (!canaries || canaries.isUnfinished) return undefined;
   const { talos } = canaries.release;
   const returning = facts.nodes.filter(({ name, role }) => {

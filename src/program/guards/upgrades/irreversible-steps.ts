@@ -1,4 +1,4 @@
-/** Names the version steps whose reversal Orrery would refuse. Pure functions. */
+/** Lists the upgrades in a plan that cannot be undone, because Orrery would refuse the downgrade. Pure functions. */
 
 import { providerNamed } from "../../../addons/versions/providers.ts";
 import { refusedStep } from "../../../addons/versions/upgrade-rules.ts";

@@ -1,6 +1,7 @@
 /**
- * Guards a deployment in CI against a release from another commit. A cluster takes its releases from the stack `shared`,
- * which a newer run or a colleague can deploy while the job waits for its approval, or for the health of staging.
+ * Guards a deployment in CI against a release from another commit. A cluster takes its release (its set of versions)
+ * from the stack `shared`, which a newer run or a colleague can deploy while the job waits for its approval, or for the
+ * health of staging.
  */
 import { stepVariable } from "../../../model/ci-step.ts";
 import type { SharedFacts } from "../../../model/facts.ts";
@@ -8,7 +9,7 @@ import { sharedStack } from "../../names.ts";
 import { unpublishedReleases } from "../../plan/guards/upgrades/version-changes.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
-/** @param available outputs of the stack `shared` */
+/** Returns why the CI job must not deploy; undefined if it can. @param available outputs of the stack `shared` */
 export function jobReleaseProblem({ config, shared }: ClusterPlan, available: SharedFacts): string | undefined {
   if (process.env[stepVariable] !== "up") return undefined;
   const names = unpublishedReleases(config, shared, available).map(({ name }) => `"${name}"`);

@@ -1,6 +1,6 @@
 /**
- * Guards an upgrade that cannot pause at its canaries.
- * A pause plans the cluster with its previous release, which only a successful `up` records.
+ * Guards an upgrade that cannot pause at its canaries, the nodes that are upgraded first. A pause plans the cluster
+ * with its previous versions, which only a successful `up` stores in the state.
  */
 
 import { installerOf } from "../../../../components/talos-image/image-plan.ts";
@@ -15,7 +15,7 @@ import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
  * Refuses to upgrade other nodes than the canaries after an import, or after a first `up` that has failed.
- * @param schematic of the planned release
+ * @param schematic ID of the Talos image of the planned release
  */
 export async function checkUnpausedUpgrade(
   stack: string,
@@ -27,7 +27,8 @@ export async function checkUnpausedUpgrade(
   const before = deployed.release;
   if (canaries.length === 0 || !deployed.isBootstrapped || !before || before.since) return [];
   const { talos, kubernetes } = release;
-  // The same `up` must be able to continue with a node whose installation has failed.
+  // Detect a repetition of the same `up`, which must be able to continue although a node whose installation has failed
+  // does not answer.
   const isRepeated =
     before.talos === talos &&
     before.kubernetes === kubernetes &&

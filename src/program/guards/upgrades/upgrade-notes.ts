@@ -1,4 +1,7 @@
-/** Lists what a user must read before versions change, and not only afterwards. Pure functions. */
+/**
+ * Lists the required preparations and the irreversible steps of an upgrade, so that the user sees them before it
+ * begins. Pure functions.
+ */
 import type { Canaries } from "../../../model/canaries.ts";
 import type { Effect } from "../../../model/effects.ts";
 import { stepWarnings } from "../../charts/chart-warnings.ts";
