@@ -70,8 +70,9 @@ export class Network extends pulumi.ComponentResource {
   }
 
   /**
-   * SDN changes are pending until they are applied, on all hosts at once. Two appliers do this in the right order: the
-   * last one after all objects were created, the finalizer after all were deleted.
+   * Creates the cluster's VNet and subnets. Changes to the software-defined network (SDN) of Proxmox VE are pending
+   * until they are applied, on all hosts at once. Two resources apply them: `sdn-applier` after all objects were
+   * created, and `sdn-finalizer` after all were deleted.
    */
   private createVnet(name: string, { addresses, shared, proxmox }: NetworkArgs): pulumi.Resource[] {
     const zone = shared.sdn?.zone;

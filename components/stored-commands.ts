@@ -8,7 +8,8 @@ const header = "// Written by Orrery: a command in the Pulumi state runs this fi
 /**
  * Writes the files that commands in the state run, such as `node components/talos-cluster/lifecycle/bootstrap.ts`, to a
  * project's folder. Each only imports the compiled file of the package, and Git ignores it. The commands are therefore
- * the same in a fork and in a site. Does nothing in Orrery's repository, which has the sources in these places.
+ * the same in a fork of Orrery and in a project that installs the package. Does nothing in Orrery's repository, which
+ * has the sources in these places.
  * @param compiled folder `components` of the package
  */
 export function writeStoredCommands(project: string, compiled: string = import.meta.dirname): void {

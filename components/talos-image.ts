@@ -28,8 +28,8 @@ import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
 import { type GivenOptions, WiredPlan } from "./wiring.ts";
 
 /**
- * Existing files are kept, because VMs have them in their drives: even if their host, source or checksum changes. Only
- * new files are verified. `ImageFiles` decides whether a file is deleted with its resource.
+ * Resource options that keep an existing boot image even if its host, source or checksum changes, because VMs have it
+ * in their CD drives. Only new files are verified. `ImageFiles` decides whether a file is deleted with its resource.
  */
 const sameFile = {
   retainOnDelete: true,
@@ -96,7 +96,10 @@ export class TalosImage extends pulumi.ComponentResource {
     created(this);
   }
 
-  /** The default provider registers schematics with the public factory. */
+  /**
+   * Returns a Talos provider for a private Image Factory. The public factory needs none, because the default provider
+   * uses it.
+   */
   private connect(name: string, release: Release): Provider | undefined {
     const factory = privateFactoryOf(release);
     return factory && new Provider(`${name}-${factory.host}`, { imageFactoryUrl: factory.origin }, { parent: this });
@@ -108,7 +111,8 @@ export class TalosImage extends pulumi.ComponentResource {
     const exists = (location: string) => args.records?.exists(`${name}-${location}`) === true;
     const locations = imageLocations(args.proxmox, args.groups);
     const former = formerLocations(args.proxmox, locations, exists, args.groups);
-    // Without records, a file that is left out could be in the state, and would be deleted.
+    // Only skip offline hosts if `records` can tell which files the state has. Pulumi would delete a stored file that
+    // is left out.
     const reachable = args.records ? reachableLocations(args.proxmox, locations, exists) : locations;
     const plan = { ...image, locations: [...reachable, ...former] };
     if (source.source === "factory") {
@@ -133,8 +137,9 @@ export class TalosImage extends pulumi.ComponentResource {
       const exists = registered?.made ?? resource.id;
       made.push(exists);
       const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
-      // The digest is known once the installer exists. A preview needs the configurations of an upgrade before that, and
-      // the SDK calls no function of a provider whose arguments depend on a new resource.
+      // Decide when to add the installer's digest. It is only known once the installer exists, but a preview cannot
+      // wait for that: it needs the configurations of an upgrade, and the SDK calls no provider function whose
+      // arguments depend on a new resource.
       const isStored = records?.isOffline() && records.exists(imageResourceOf(release, child).name);
       const isEarly = !records || (records.isOffline() && !isStored && !savesPlan());
       const pinned = isEarly ? pin() : (isStored ? resource.urn : exists).apply(pin);
@@ -171,7 +176,8 @@ export class TalosImage extends pulumi.ComponentResource {
   ) {
     const url = isoUrl(factory, release, plan.published.schematic);
     const files = plan.locations.map((location) => `${name}-${location.name}`);
-    // The factory only builds images of registered schematics.
+    // Wait for the schematic before computing the checksum, because the factory only builds images of registered
+    // schematics.
     const checksum = records && schematic.id.apply(() => records.checksumOf(plan.fileName, url, files));
     return plan.locations.map((location) => {
       const args = {
@@ -195,7 +201,7 @@ export class TalosImage extends pulumi.ComponentResource {
     });
   }
 
-  /** There is no delete command, because machines can still use the installer. */
+  /** Runs Talos' imager. The resource has no delete command, because machines can still use the installer. */
   private build(
     name: string,
     { release, records }: TalosImageArgs,
@@ -223,7 +229,8 @@ export class TalosImage extends pulumi.ComponentResource {
         contentType: "iso",
         sourceFile: { path },
       };
-      // After a refresh on a machine without the built file, the provider would delete the uploaded one.
+      // Also ignore `sourceFile.changed`. Otherwise, after a refresh on a machine without the built file, the provider
+      // would delete the uploaded one.
       const ignoreChanges = [...sameFile.ignoreChanges, "sourceFile.changed"];
       const hooks = { ...imageFiles?.hooks, beforeCreate: beforeUpload };
       const opts = {

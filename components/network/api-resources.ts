@@ -1,6 +1,7 @@
 /**
- * Resources for the Proxmox VE objects that the program manages through the REST API. Each is a `Command` without
- * scripts that only stores the settings. Its hooks compare those settings with Proxmox VE, and make the changes.
+ * Resources for the Proxmox VE objects that the program manages through the REST API. Each is a Pulumi `Command`
+ * without scripts that only stores the settings. Its hooks compare those settings with Proxmox VE, and make the
+ * changes.
  */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
@@ -45,7 +46,10 @@ export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, na
   return Object.entries(state).find(([urn]) => fullTypeOf(urn) === type && nameOf(urn) === name)?.[1].outputs;
 }
 
-/** Resources of one kind. Create it in every run: the engine needs its hooks to delete a resource that is no longer planned. */
+/**
+ * Registers the resources of one kind. Create an instance in every run: Pulumi needs its hooks to delete a resource
+ * that is no longer planned.
+ */
 export class ApiResources<T> {
   private readonly context: ApiContext;
   private readonly plan: Planner<T>;
@@ -70,7 +74,7 @@ export class ApiResources<T> {
         ? allowed
         : refusedIf((await plan(wanted, deployed)).refusal);
     });
-    // A destroy gives resources the inputs of the stack file, and only the outputs tell what is deployed.
+    // Read the settings from the outputs, because a destroy replaces the inputs with those of the current stack file.
     const remove = this.deletionHook(`${kind}-removal`, ({ oldOutputs }) => plan(undefined, settingsIn(oldOutputs)));
     const reason = `the resource of the ${kind} cannot be replaced, because that would delete it; \`up\` alone repairs it`;
     const keep = context.deployed.refuseReplacement("record-replacement", `keep-${kind}`, () => reason);
@@ -78,7 +82,8 @@ export class ApiResources<T> {
   }
 
   /**
-   * Creates a hook that deletes an object through the API. With `retainOnDelete`, it replaces the provider's deletion.
+   * Creates a hook that deletes an object through the API. With `retainOnDelete`, the hook takes the place of the
+   * Pulumi provider's deletion.
    */
   deletionHook(name: string, plan: (args: pulumi.ResourceHookArgs) => Promise<ChangePlan>): pulumi.ResourceHook {
     return resourceHook(name, (args) => this.run(args, () => plan(args)), { onDryRun: true });
@@ -98,7 +103,7 @@ export class ApiResources<T> {
     return resource;
   }
 
-  /** Returns how often a resource that was added has been repaired, including this run. */
+  /** Returns how often drift was repaired for a resource from {@link add}, including this run. */
   repairsOf(name: string): Promise<string> | undefined {
     return this.resources.get(name)?.repairs;
   }
@@ -109,14 +114,14 @@ export class ApiResources<T> {
 
   /**
    * Returns a counter that increases if Proxmox VE has drifted from unchanged settings. The new value changes the
-   * resource's inputs, so the engine runs the hook that repairs the drift.
+   * resource's inputs, so Pulumi runs the hook that repairs the drift.
    */
   private async countRepairs(name: string, settings: T): Promise<string> {
     const { environment } = this.outputs(name) ?? {};
     const count = Number(isObject(environment) ? environment.ORRERY_REPAIRS : 0);
     const isSame = JSON.stringify(this.deployed(name)) === JSON.stringify(settings);
     if (!isSame || this.context.deployed.isDestroyed) return String(count);
-    // A run without other changes does not need Proxmox VE.
+    // A failed request counts as no drift, so that a run without other changes works without Proxmox VE.
     const plan = await observe(() => this.plan(settings, settings));
     return String(count + (plan.isKnown && (plan.value.changes.length > 0 || plan.value.refusal) ? 1 : 0));
   }

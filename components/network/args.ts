@@ -15,7 +15,10 @@ export interface NetworkArgs extends WithGroups {
   managementRanges: string[];
   /** Whether the firewall of the data center is enabled. If not, no security group is created. */
   firewall: boolean;
-  /** Creates the uplink, after the VNet and the security group. @default none */
+  /**
+   * Creates the resources that connect the network with the site's routers, after the VNet and the security group.
+   * @default none
+   */
   uplink?: (name: string, parent: pulumi.Resource) => Uplink;
   /**
    * Access to the REST API, for the checks of the SDN and the security group. `controller` is the name of the zone's

@@ -59,15 +59,18 @@ export function groupsWithNodes<G extends { hosts: string[] }>(all: readonly G[]
   return all.filter(({ hosts }) => all.length === 1 || nodes.some(({ vm }) => hosts.includes(vm?.host ?? "")));
 }
 
-/** @param suffix of a group of hosts */
+/** Returns the Pulumi name of a security group. @param suffix identifies a group of hosts with its own API endpoint */
 export function groupResourceName(cluster: string, suffix: string): string {
   return `${cluster}-security-group${suffix}`;
 }
 
-/** @param managementRanges ranges that can reach the management ports; empty for all */
+/**
+ * Returns the name, comment and rules of a cluster's security group.
+ * @param managementRanges ranges that can reach the management ports; empty for all
+ */
 export function securityGroup(plan: AddressPlan, managementRanges: string[], nodes: readonly NodePlan[] = []) {
   return {
-    // 2 to 18 letters, digits and dashes. The cluster's name can be longer.
+    // Use the cluster's ID, because the name can only have 2 to 18 letters, digits and dashes.
     name: `cluster-${plan.clusterId}`,
     comment: `nodes of cluster ${plan.clusterName}`,
     rules: [
@@ -84,8 +87,8 @@ export function securityGroup(plan: AddressPlan, managementRanges: string[], nod
 }
 
 /**
- * Returns why a group cannot be created; undefined if it can. The provider would adopt another group with its name,
- * replace its rules in the next run, and delete it with the cluster.
+ * Returns why the security group cannot be created; undefined if it can. Pulumi's Proxmox VE provider would adopt
+ * another group with its name, replace its rules in the next run, and delete it with the cluster.
  */
 export async function foreignGroup(
   api: Pick<ProxmoxApi, "call">,
@@ -106,8 +109,9 @@ export function foreignGroupText(name: string, comment: string, isStored: boolea
 }
 
 /**
- * Returns whether Orrery wrote a stored rule for earlier addresses, in a list that has no record of Orrery's rules. A
- * refresh can also have stored an administrator's copy of a rule, but then the list has the planned original too.
+ * Guesses whether Orrery wrote a rule in the state for addresses that have since changed. This is for states that do
+ * not yet list which rules are Orrery's. If the planned rule of that kind is stored too, the rule counts as an
+ * administrator's copy, which a refresh has stored.
  */
 export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: readonly Rule[]): boolean {
   const isIpv6 = ({ source = "", dest = "" }: Rule) => `${source}${dest}`.includes(":");
@@ -161,7 +165,7 @@ function trafficRules(plan: AddressPlan): FirewallRule[] {
     const sources = own.filter((cidr) => familyOf(cidr) === familyOf(dest));
     return [accept({ ...kinds.pods, source: sources.join(","), dest })];
   });
-  // Proxmox VE accepts `first-last` only outside of lists.
+  // Give each `first-last` range its own rule, because Proxmox VE does not accept one in a list.
   const spans = plan.loadBalancerRanges.filter((range) => range.includes("-"));
   const lists = byFamily(
     plan.loadBalancerRanges.filter((range) => !spans.includes(range)),
@@ -170,7 +174,10 @@ function trafficRules(plan: AddressPlan): FirewallRule[] {
   return [...pods, ...[...lists, ...spans].map((dest) => accept({ ...kinds.loadBalancers, dest }))];
 }
 
-/** Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm: the lists of a rule have up to 512 characters. */
+/**
+ * Splits a comma-separated list into parts that fit into one rule.
+ * Source: github.com/proxmox/pve-firewall, src/PVE/Firewall.pm: the lists of a rule have up to 512 characters.
+ */
 const longestLists = /[^,].{0,511}(?=,|$)/g;
 
 function byFamily<T>(cidrs: string[], rule: (list: string) => T): T[] {

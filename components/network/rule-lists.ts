@@ -1,7 +1,8 @@
 /**
- * Keeps the firewall rules that administrators add to a cluster's security group and to its VMs. The provider treats a
- * whole rule list as its own: an update deletes all other rules, and a deletion removes whichever rules are at the
- * positions in the state. So the provider may only update lists without other rules, and may never delete a list.
+ * Keeps the firewall rules that administrators add to a cluster's security group and to its VMs. Pulumi's Proxmox VE
+ * provider treats a whole rule list as its own: an update deletes all other rules, and a deletion removes whichever
+ * rules are at the positions in the state. So the provider may only update lists without other rules, and may never
+ * delete a list.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go.
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -46,12 +47,15 @@ type Options = pulumi.CustomResourceOptions;
 
 const parallelReads = 8;
 
-/** Inputs whose change makes the provider update a list. Any host can change the rules of a VM. */
+/**
+ * The inputs to ignore if the provider must not update a list. Ignoring `nodeName` is harmless, because any host can
+ * change the rules of a VM.
+ */
 const frozen = { group: ["rules", "comment"], vm: ["rules", "nodeName"] };
 
 /**
- * Manages the firewall rules of security groups and VMs, and keeps those that administrators add.
- * Create it in every run: the engine needs its hooks to delete a list that is no longer planned.
+ * Manages the firewall rules of security groups and VMs, and keeps those that administrators add. Create it in every
+ * run: Pulumi needs its hooks to delete a list that is no longer planned.
  */
 export class RuleLists implements RuleKeeper {
   private readonly context: ApiContext;
@@ -76,7 +80,7 @@ export class RuleLists implements RuleKeeper {
     this.common = { retainOnDelete: true, hooks: { beforeUpdate: [guard], beforeDelete: [removal] } };
   }
 
-  /** Must be called before the first list is registered. */
+  /** Reads the current rules from Proxmox VE. Must be called before the first list is registered. */
   async observe(firewall: ClusterFirewall): Promise<void> {
     this.lists = knownLists(this.context, firewall);
     const read = [...this.lists].filter(([, { isRead, isPlanned, stored }]) => isRead && (isPlanned || stored));
@@ -97,7 +101,8 @@ export class RuleLists implements RuleKeeper {
     if (found && writer !== "provider") warnAboutDoubtfulRules(list, found);
     const kind = kindOf(list);
     const own = { ...this.common, ignoreChanges: writer === "provider" ? [] : frozen[kind] };
-    // The provider adopts a security group, but refuses a VM that has rules.
+    // Don't create the provider's resource for a VM that already has other rules. The provider would refuse that,
+    // although it adopts a security group.
     const isUsed = writer !== "api" || kind === "group" || list.stored !== undefined;
     const resource = isUsed ? create(pulumi.mergeOptions(opts, own)) : undefined;
     const isCompared = writer === "provider" && (observed?.isKnown || !list.stored);
@@ -110,7 +115,8 @@ export class RuleLists implements RuleKeeper {
     const after = { parent: opts.parent, dependsOn: resource ?? opts.dependsOn };
     const changes = this.resources.add(settingsResourceName(name), settings, after);
     this.writers.set(name, [changes]);
-    // A destroy or an `up --target` skips a new resource, and would then skip the deployed resources that depend on it.
+    // Let nothing depend on a resource that is new in a deployed stack. A destroy or an `up --target` skips it, and
+    // would then skip the deployed resources that depend on it.
     const isAdded = !list.handedOver && !(kind === "vm" ? isEnabling : !this.context.deployed.has("deletion-guard"));
     return isAdded ? registered : [...registered, changes];
   }
@@ -129,14 +135,17 @@ export class RuleLists implements RuleKeeper {
     return this.writers.get(name);
   }
 
-  /** Returns the outputs that record the lists of a kind. Must be called after they are registered. */
+  /**
+   * Returns the outputs that record which rules are Orrery's, for the lists of one kind. Must be called after the lists
+   * are registered.
+   */
   outputs(kind: "group" | "vm"): pulumi.Inputs {
     const records = this.records[kind];
     return records.size > 0 ? { firewallRules: afterUp(Object.fromEntries(records)) } : {};
   }
 
   private record(name: string, list: RuleList, found: FoundList | undefined, written?: pulumi.Output<unknown>): void {
-    // No resource changes, so `orrery up` would end after its preview.
+    // A new record changes no resource, so tell `orrery up` not to end after its preview.
     if (list.stored && !list.record) sendReport({ kind: "outdated-records" });
     const known = recordOf(list, found);
     const record = written?.apply((rules) => (rules ? recordOf(list, found, providerRules({ rules })) : known));
@@ -151,11 +160,15 @@ export class RuleLists implements RuleKeeper {
     const { list: name = "", vmId } = wanted ?? deployed ?? {};
     const list = this.lists.get(name);
     if (list && wanted) return planRules(list);
-    // The hook of the provider's resource deletes the rules.
+    // If the state also has the provider's resource for this list, the deletion hook of that resource deletes the
+    // rules.
     return list?.stored ? { changes: [] } : this.removal(name, vmId);
   }
 
-  /** @param vmId that the deleted resource has. A node can have got another VM since */
+  /**
+   * Plans the deletion of Orrery's rules.
+   * @param vmId from the deleted resource, because the node can have another VM by now
+   */
   private async removal(name: string, vmId: unknown): Promise<ChangePlan> {
     const list = this.lists.get(name);
     if (!list) return { changes: [] };
@@ -164,8 +177,8 @@ export class RuleLists implements RuleKeeper {
   }
 
   /**
-   * Ignores the references in VM rule lists that the engine deletes at the same time as the security group, although
-   * their VMs stay.
+   * Returns whether a VM's rule that refers to the security group is Orrery's, and is deleted in the same run. Such a
+   * rule does not count as a use of the group, although its VM stays.
    */
   private readonly isOwnReference: OwnReference = (vmId, rule) =>
     [...this.lists].some(([name, list]) => {

@@ -1,6 +1,7 @@
 /**
- * Checks after the SDN is applied. An apply succeeds as soon as it has started a reload on each host. A host that cannot
- * configure a VNet skips it, and only logs the reason.
+ * Checks that every host has the bridge of a VNet after the software-defined network (SDN) of Proxmox VE was applied.
+ * An apply succeeds as soon as it has started a reload on each host. A host that cannot configure a VNet skips it, and
+ * only logs the reason.
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN.pm (`reload`), src/PVE/Network/SDN/Zones.pm
  * (`generate_etc_network_config`, `status`).
  */
@@ -46,7 +47,8 @@ async function requireBridge(api: Api, own: readonly string[], bridge: Bridge): 
   const hosts = await afterReloads(api, bridge);
   if (hosts.length === 0) return;
   const log = (await Promise.all(hosts.map((host) => reloadLog(api, host)))).flat();
-  // With SNAT, every host looks up its route to a public address of the subnet's family.
+  // With SNAT, every host looks up its route to a public address of the subnet's family. If that lookup is in the log,
+  // a default route is missing.
   const family = /ip route get (\S+)/.exec(log.join("\n"))?.[1]?.includes(":");
   const [missing, other] = family ? ["IPv6", "ipv4"] : ["IPv4", "ipv6"];
   const hint =
@@ -78,18 +80,23 @@ async function hostsWithout(api: Api, { zone, vnet }: Bridge): Promise<string[]>
     return { host, found: content.find((each) => each.vnet === vnet) };
   };
   const answers = await Promise.all((await onlineHosts(api)).map((host) => observe(() => read(host))));
-  // A host that has just failed must not prevent changes on the others.
+  // Ignore hosts that do not answer, unless none does. A host that has just failed must not prevent changes on the
+  // others.
   const hosts = answers.flatMap((answer) => (answer.isKnown ? answer.value : []));
   const [first] = answers;
   if (hosts.length === 0 && first?.isKnown === false) throw errorBehind(first);
-  // Hosts outside the zone do not list the VNet. Other errors are differences in a bridge that exists.
+  // A host that does not list the VNet is outside the zone, unless no host lists it. Errors other than "not generated"
+  // are ignored, because they describe a bridge that exists.
   const isApplied = hosts.some(({ found }) => found);
   return hosts
     .filter(({ found }) => !isApplied || found?.status === "pending" || /not generated/.test(found?.statusmsg ?? ""))
     .map(({ host }) => host);
 }
 
-/** Returns undefined if the tasks cannot be read. That only ends the wait, because the bridges are checked anyway. */
+/**
+ * Returns a host's latest reload task. Returns undefined if the tasks cannot be read. That only ends the wait, because
+ * the bridges are checked anyway.
+ */
 async function lastReload(api: Api, host: string) {
   const path = `/nodes/${host}/tasks?typefilter=srvreload&source=all&limit=1`;
   const tasks = await observe(() => api.call<{ upid: string; endtime?: number }[]>("GET", path));

@@ -1,5 +1,6 @@
 /**
- * Creates, changes and deletes a zone or a VNet through the REST API. Only the values in the settings are written.
+ * Creates, changes and deletes a zone or a VNet of Proxmox VE's software-defined network (SDN) through the REST API.
+ * Only the values in the settings are written.
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN (Zones.pm, Vnets.pm).
  */
 import type { ProxmoxApi } from "../../src/proxmox/api.ts";
@@ -44,7 +45,8 @@ export async function planSdnObject(
     const parameters = { [kind]: id, ...(kind === "zone" ? { type: "evpn" } : {}), ...values };
     return { changes: [...changes, { text: `+ ${name} ${id}`, apply: () => api.call("POST", path, parameters) }] };
   }
-  // An interrupted run can have written the new values.
+  // The object is Orrery's if it matches the old or the new settings, because an interrupted run can have written the
+  // new ones.
   if (!matches(found, wanted, [...marks[kind], "alias"]) && !(before && matches(found, before, marks[kind]))) {
     const refusal = `the ${name} ${id} already exists with other settings, and Orrery did not create it; delete it in Proxmox VE, or use another name`;
     return { changes: [], refusal };
@@ -74,8 +76,8 @@ export function listSubnets(api: Pick<ProxmoxApi, "call">, vnet: string): Promis
 }
 
 /**
- * Plans the deletion of a subnet, if it is in Orrery's VNet. The provider would delete it by its ID, which only has the zone
- * and the range, and Proxmox VE does not compare the VNet.
+ * Plans the deletion of a subnet, if it is in Orrery's VNet. Pulumi's Proxmox VE provider would delete it by its ID,
+ * which only has the zone and the range, and Proxmox VE does not compare the VNet.
  * Source: github.com/proxmox/pve-network, src/PVE/API2/Network/SDN/Subnets.pm (`delete`).
  * @param vnets the deployed and the planned ones
  */

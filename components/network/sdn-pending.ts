@@ -1,10 +1,10 @@
 /**
- * Finds the pending changes of other users, which an apply of the SDN commits too. Its reload also replaces
- * `/etc/network/interfaces` of every host with the pending file. Edits to `/etc/frr/frr.conf.local` take effect too, but
- * are not detected.
+ * Finds other users' pending changes to the software-defined network (SDN) of Proxmox VE, which Orrery would commit too
+ * by applying the SDN. Applying also replaces `/etc/network/interfaces` of every host with the pending file. Edits to
+ * `/etc/frr/frr.conf.local` take effect too, but are not detected.
  * Sources: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN.pm (`commit_config`, `pending_config`) and
- * src/PVE/API2/Network/SDN/Fabrics.pm; from later versions, PrefixLists.pm and RouteMaps.pm in that folder; pve-manager,
- * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
+ * src/PVE/API2/Network/SDN/Fabrics.pm; from later versions, PrefixLists.pm and RouteMaps.pm in that folder;
+ * pve-manager, 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
  */
 
 import { errorBehind, observe } from "../../src/model/observation.ts";
@@ -85,7 +85,10 @@ function listIfKnown<T>(api: Api, path: string, none: T): Promise<T> {
   });
 }
 
-/** Skips hosts that do not answer, because the reload does not reach them either. */
+/**
+ * Returns the hosts with pending changes to their interfaces. Skips hosts that do not answer, because the reload does
+ * not reach them either.
+ */
 async function changedHosts(api: Api): Promise<string[]> {
   const hosts = await onlineHosts(api);
   const replies = await Promise.all(hosts.map((host) => observe(() => api.reply("GET", `/nodes/${host}/network`))));

@@ -16,8 +16,9 @@ import { storedSdn } from "./stored-sdn.ts";
 type Options = pulumi.CustomResourceOptions;
 
 /**
- * Registers the SDN resources of a stack. Zones and VNets are created through the REST API, because the provider 8.3.0
- * panics when it creates or reads one. Those that the provider has created stay with it.
+ * Registers a stack's resources in the software-defined network (SDN) of Proxmox VE. Zones and VNets are created
+ * through the REST API, because version 8.3.0 of Pulumi's Proxmox VE provider panics when it creates or reads one. The
+ * provider keeps managing those that it has created earlier.
  * Source: github.com/muhlba91/pulumi-proxmoxve, v8.3.0: provider/resources.go (`resourceComputeIDOverride`).
  */
 export class SdnResources {
@@ -35,7 +36,8 @@ export class SdnResources {
     const own = [...names, ...deployedNames(context)];
     this.context = context;
     this.objects = new ApiResources("sdn", context, (wanted, deployed) => planSdnObject(api, wanted, deployed));
-    // Read this now, because in an inline program a hook can't ask whether the run is a preview.
+    // Read this now, because in an inline program of Pulumi's Automation API, a hook can't ask whether the run is a
+    // preview.
     const isPreview = pulumi.runtime.isDryRun();
     this.bridges = new ApiResources("bridge", context, (wanted, deployed) =>
       wanted ? planBridge(api, own, wanted, deployed) : planDisconnection(context, deployed, isPreview),
@@ -64,7 +66,10 @@ export class SdnResources {
     return new Applier(name, { ...args, onDestroy: false }, { ...opts, replacementTrigger, hooks });
   }
 
-  /** Returns undefined if the zone belongs to the provider. Its controller and VNI only change with its name. */
+  /**
+   * Registers a zone through the REST API, or returns undefined if the provider manages it. A deployed zone keeps its
+   * controller and VXLAN ID (VNI) unless it is renamed.
+   */
   zone(name: string, id: string, values: SdnObject["values"], opts: Options): pulumi.Resource | undefined {
     if (outputsOf(this.context, types.sdnZone, name)) return undefined;
     const deployed = this.objects.deployed(name);
@@ -81,23 +86,25 @@ export class SdnResources {
   }
 
   subnet(name: string, args: SubnetArgs, opts: Options): Subnet {
-    // The provider replaces a changed subnet, and Proxmox VE rejects a second one with the same range.
+    // Delete before replacing: the provider replaces a changed subnet, and Proxmox VE rejects a second one with the
+    // same range.
     return new Subnet(name, args, { ...opts, ...this.subnetOptions, deleteBeforeReplace: true });
   }
 
   /** Registers the check that all hosts have the bridge of an applied VNet. @returns the resource that its users wait for */
   bridge(name: string, bridge: Bridge, applier: Applier, { parent }: Options): pulumi.Resource {
     const check = this.bridges.add(name, bridge, { parent, dependsOn: applier });
-    // A destroy or an `up --target` skips a new resource, and would then skip the deployed resources that depend on it.
+    // If the check is new in a deployed stack, let others wait for the applier instead. A destroy or an `up --target`
+    // skips a new resource, and would then skip the deployed resources that depend on it.
     const isAdded = this.context.deployed.has("deletion-guard") && !this.context.deployed.has(name);
     return isAdded ? applier : check;
   }
 }
 
 /**
- * Refuses to delete the resource that checks a bridge while guests still use the bridge. The engine deletes this
- * resource after Orrery's VMs, and before the subnets and the VNet. A preview would still find Orrery's VMs, so it
- * skips this check and reports the guard that runs before the first change instead.
+ * Refuses to delete the resource that checks a bridge while guests still use the bridge. Pulumi deletes this resource
+ * after Orrery's VMs, and before the subnets and the VNet. A preview would still find Orrery's VMs, so it skips this
+ * check and reports the guard that runs before the first change instead.
  */
 async function planDisconnection(
   { api, state }: ApiContext,
@@ -107,7 +114,7 @@ async function planDisconnection(
   if (isPreview) return { changes: [] };
   const stored = storedSdn(state);
   const vnets = [...stored.vnets.values()].filter(({ id }) => id === bridge?.vnet);
-  // The engine can delete the guests of a user's own program later.
+  // Ignore the guests that the user's own code has in this stack, because Pulumi can delete them later in this run.
   const isOrrerys = (urn: string) => [types.talosCluster, types.downstreamClusters].some((type) => isPartOf(urn, type));
   const later = storedGuestIds(state, (urn) => !isOrrerys(urn));
   return { changes: [], refusal: await usedVnetsProblem(api, vnets, stored, ({ vmId }) => later.includes(vmId)) };

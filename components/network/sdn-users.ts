@@ -28,7 +28,8 @@ export function storedGuestIds(
 }
 
 /**
- * Returns why VNets must not be deleted; undefined if they can. A VNet that has only the name of Orrery's is never deleted.
+ * Returns why VNets must not be deleted; undefined if they can. Another owner's VNet with the same name is ignored,
+ * because Orrery never deletes it.
  * @param isDeleted returns whether the same run deletes a guest
  */
 export async function usedVnetsProblem(

@@ -1,4 +1,4 @@
-/** Objects of a cluster in the shared SDN zone. */
+/** Plans the VNet and the subnets of a cluster in the shared zone of Proxmox VE's software-defined network (SDN). */
 
 import type { AddressPlan, Family } from "../../src/model/facts.ts";
 import { familyOf, nthAddress, parseRange } from "../../src/model/ranges.ts";

@@ -1,4 +1,7 @@
-/** Reads the SDN objects of a stack from its state, whether the REST API or the provider has created them. */
+/**
+ * Reads the SDN objects of a stack from its state, whether Orrery has created them through the REST API or with
+ * Pulumi's Proxmox VE provider.
+ */
 import { settingsIn } from "../../src/model/api-settings.ts";
 import { types } from "../../src/model/resource-types.ts";
 import { nameOf } from "../../src/model/urn.ts";
@@ -8,7 +11,7 @@ import type { SdnObject } from "./sdn-objects.ts";
 export interface StoredSdn {
   controller?: { id: string; urn: string; asn: number; peers: string[] };
   zone?: SdnObject;
-  /** By the names of their resources. */
+  /** The VNets, by the names of their Pulumi resources. */
   vnets: Map<string, SdnObject>;
   subnets: { vnet: string; cidr: string }[];
 }

@@ -44,7 +44,7 @@ export class AddonResources {
   /** Former names of resources, by their new names. */
   private readonly moved: ReadonlyMap<string, string>;
   private readonly namespaces = new Map<string, pulumi.Resource>();
-  /** By namespace and name, because add-ons can share a Secret. */
+  /** The Secrets by namespace and name, because add-ons can share a Secret. */
   private readonly secrets = new Map<string, Secret>();
   private readonly applied = new Map<string, pulumi.Resource[]>();
 
@@ -59,7 +59,7 @@ export class AddonResources {
     this.kubernetes = opts.provider;
     this.opts = opts;
     this.moved = movedObjects(name, args.addons, args.storedInputs);
-    // The engine reports no change for a new name.
+    // Pulumi shows no change for a renamed resource, so tell `orrery up` not to end after its preview.
     if (this.moved.size > 0) sendReport({ kind: "outdated-records" });
     this.hooks = deliveryHooks(name, { ...args, movedFrom: [...this.moved.values()] });
     this.handed = engineObjectsOf(args.addons, args.facts);
@@ -67,7 +67,8 @@ export class AddonResources {
 
   createNamespaces(): void {
     for (const { name, labels } of namespacesOf(this.args.addons)) {
-      // Deleting a namespace deletes everything in it, including objects from Git.
+      // Give namespaces their guarding hooks, because deleting one deletes everything in it, including objects from
+      // Git.
       const waits = this.args.waits?.filter(({ namespace }) => namespace === name) ?? [];
       const opts = { ...this.opts, ...withWaits({ hooks: this.hooks.namespaces }, waits, this.kubernetes) };
       const resource = `${this.name}-namespace-${name}`;
@@ -79,11 +80,11 @@ export class AddonResources {
   }
 
   /**
-   * Applies only the name, which changes nothing in an existing namespace.
+   * Registers an existing namespace that the stack must neither change nor delete. It applies only the name.
    * @param owned name of its resource if the stack has owned it until now
    */
   private useNamespace(name: string, owned: string): Namespace {
-    // The engine reports no change for a new name and new options.
+    // Pulumi shows no change for a new name and new options, so tell `orrery up` not to end after its preview.
     if (this.args.deployed.has(owned)) sendReport({ kind: "outdated-records" });
     const kept = {
       retainOnDelete: true,
@@ -113,7 +114,8 @@ export class AddonResources {
     const before = addon.after.flatMap((name) => [...this.resourcesOf(name), ...(name === "cilium" ? nodes : [])]);
     const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
     if (addon.fromGit) {
-      // Pulumi can't detect when an add-on from Git is ready, and none of the add-ons that Pulumi applies depend on it.
+      // Later add-ons only inherit this one's dependencies. Pulumi can't detect when an add-on from Git is ready, and
+      // none of the add-ons that Pulumi applies depend on it.
       this.applied.set(addon.name, before);
       return;
     }
@@ -195,9 +197,11 @@ export class AddonResources {
       ...this.opts,
       dependsOn: this.inNamespace(namespace),
       hooks: this.hooks.secrets,
-      // Without references to secret keys, the same manifest is an ordinary object of its add-on.
+      // The alias is the name that this manifest had as an ordinary object of its add-on, before it referred to a
+      // secret key.
       ...(secret.manifest && { aliases: [{ name: objectResourceName(this.name, addon, secret.manifest) }] }),
-      // With `existingSecrets`, the key can be in the cluster only. A removed add-on loses it with its namespace.
+      // Keep a Secret with an encryption key, because with `existingSecrets` the cluster can have the only copy. If the
+      // add-on is removed, the Secret is still deleted with its namespace.
       retainOnDelete: secret.encrypts !== undefined,
     });
     this.secrets.set(place, made);
@@ -219,9 +223,9 @@ export class AddonResources {
         values: resolveValues(addon.values, this.args.secrets),
         timeout: addon.timeoutSeconds,
         ...(addon.awaited ? {} : { skipAwait: true }),
-        // Helm stores each revision in a Secret of up to 1 MB in etcd.
+        // Keep few revisions, because Helm stores each in a Secret of up to 1 MB in etcd.
         maxHistory: 3,
-        // Adopts objects of other deliveries; otherwise Helm refuses to install over them.
+        // Adopts the objects that Argo CD, Flux or Sveltos has installed. Otherwise, Helm refuses to install over them.
         takeOwnership: true,
         ...this.args.releases?.get(addon.name)?.inputs,
       },

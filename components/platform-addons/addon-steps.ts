@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 
-/** Extra steps that a feature runs before and after the add-ons. */
+/** Extra steps that an optional feature (see src/features) runs before and after the add-ons. */
 export interface AddonSteps {
   /** Returns the resources that an add-on waits for, and can register them. */
   before(addon: string): pulumi.Resource[];
@@ -18,5 +18,5 @@ interface StepPlace {
   contentsOf(namespace: string): pulumi.Resource[];
 }
 
-/** Is called after the namespaces are registered, and before the first add-on. */
+/** Creates the steps of a feature. It is called after the namespaces are registered, and before the first add-on. */
 export type AroundAddons = (name: string, place: StepPlace) => AddonSteps;

@@ -8,11 +8,14 @@ import type { SecretKeys } from "../secrets/secret-references.ts";
 import type { AroundAddons } from "./addon-steps.ts";
 import type { AddonWait } from "./addon-wait.ts";
 
-/** The complete arguments, from the plan and the cluster. */
+/** The complete arguments of `PlatformAddons`, from the plan and the cluster. */
 export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom"> {
   /** Values of the add-ons' secrets, by configuration key. */
   secrets: SecretKeys;
-  /** Configurations of nodes that wait for Cilium, and that all add-ons after it wait for. @default none wait for it */
+  /**
+   * Machine configurations that are applied after Cilium. Add-ons that follow Cilium wait for them too.
+   * @default none
+   */
   nodes?: pulumi.Resource[];
   /** Configurations of all nodes, which Spegel waits for. */
   configurations: pulumi.Resource[];
@@ -22,7 +25,11 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom">
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
   startedCharts?: Readonly<Record<string, string>>;
-  /** New `defaults` and `imageTags` of the release, which the state records before they are deployed. @default none */
+  /**
+   * The new `defaults` (a numbered set of chart and image versions) and `imageTags`, which the state records before
+   * they are deployed.
+   * @default none
+   */
   startedDefaults?: Pick<ClusterRelease, "defaults" | "imageTags">;
   /** Returns the version of a chart in the last successful `up`. */
   finishedCharts: (chart: { addon: string }) => string | undefined;
@@ -34,6 +41,6 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom">
   chartRecords: object;
   /** Outputs that record what the run deploys. */
   records: RecordOutputs<pulumi.Output<string>>;
-  /** Create the steps that run before and after the add-ons. @default none */
+  /** Functions that create the extra steps before and after the add-ons. @default none */
   around?: readonly AroundAddons[];
 }

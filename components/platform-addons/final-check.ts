@@ -1,6 +1,6 @@
 /**
- * Fails an update in which a changed add-on has failed. A hook cannot do that: its error would stop the later steps,
- * which the add-on may need in order to start.
+ * Fails an update in which a changed add-on has failed. A resource hook cannot do that: its error would stop the later
+ * steps, which the add-on may need in order to start.
  */
 import * as pulumi from "@pulumi/pulumi";
 import type { CauseHooks } from "../../src/addons/delivery/cause-hooks.ts";
@@ -26,7 +26,7 @@ export function setFinalCheck(platform: pulumi.Resource, check: FinalCheck): voi
 export async function checkChangedAddons(platform: pulumi.Resource): Promise<void> {
   const check = checks.get(platform);
   if (!check || pulumi.runtime.isDryRun()) return;
-  // If a resource has failed, the engine has already reported it.
+  // If a resource has failed, skip the check, because Pulumi has already reported the failure.
   if (!(await observe(() => whenRegistered(check.resources))).isKnown) return;
   for (const text of await check.failures(statusLog(platform))) failAfterPlan(text);
 }

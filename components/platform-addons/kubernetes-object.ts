@@ -11,7 +11,7 @@ export class KubernetesResource extends pulumi.CustomResource {
   constructor(name: string, object: KubernetesObject, opts: pulumi.CustomResourceOptions) {
     const { apiVersion, kind } = object;
     const isCore = !apiVersion.includes("/");
-    // Existing state from the SDK's class has the type without a group.
+    // The alias matches resources that were created with the SDK's `CustomResource`, whose type has no group.
     const aliases = isCore ? [{ type: `kubernetes:${apiVersion}:${kind}` }] : [];
     super(`kubernetes:${isCore ? `core/${apiVersion}` : apiVersion}:${kind}`, name, object, {
       ...opts,

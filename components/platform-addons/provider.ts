@@ -14,12 +14,12 @@ export function createProvider(
     clusterIdentifier: `${facts.name}-${facts.addresses.clusterId}`,
     // Adopts objects that an interrupted run created but did not record.
     upsertExistingObjects: true,
-    // Fields can have another owner: Argo CD, Crossplane, or the autoscaler of a downstream cluster. Otherwise, their
-    // values could not change.
+    // Takes over fields that have another manager, such as Argo CD, Crossplane or the autoscaler of a downstream
+    // cluster. Otherwise, Pulumi could not change their values.
     enablePatchForce: true,
     // Updates Secrets in place. A replacement would delete the Secret while pods use it.
     enableSecretMutable: true,
-    // The same for ConfigMaps, which engines in the cluster read.
+    // The same for ConfigMaps, which Argo CD, Flux or Sveltos read.
     enableConfigMapMutable: true,
     // `deleteUnreachable` and `skipUpdateUnreachable` stay disabled. `deleteUnreachable` deletes everything from the
     // state if the API is unavailable during a refresh, and `skipUpdateUnreachable` skips changes silently. Unchanged

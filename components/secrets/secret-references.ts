@@ -1,4 +1,6 @@
-/** Inserts secrets: `${secret:<name>}` in settings, and values in the Secrets of add-ons. */
+/**
+ * Replaces the references `${secret:<name>}` in settings with the stack's secrets, and builds the Secrets of add-ons.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
 import { talosYaml } from "../../src/config/go-yaml.ts";
@@ -32,11 +34,11 @@ export function resolveValues<T>(value: T, secrets: SecretKeys): pulumi.Input<T>
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, resolveValues(inner, secrets)])) as T;
 }
 
-/** Returns the inputs of a Secret. All keys are secret, because the engine encrypts the map as a whole. */
+/** Returns the inputs of a Secret. All keys are secret, because Pulumi encrypts the map as a whole. */
 export function secretInputs(secret: ExpectedSecret, secrets: SecretKeys) {
   const { configKey, name, namespace, labels, keys, manifest } = secret;
   if (manifest) return manifestInputs(manifest, namespace, secrets);
-  // Missing values were reported before the first resource.
+  // The value exists, because a missing one fails the run before the first resource.
   const value = secrets[configKey] as pulumi.Output<string>;
   const stringData = pulumi.secret(value).apply((plain): Record<string, string> => {
     const entries = Object.entries(keys).map(([key, text]) => [
@@ -62,7 +64,7 @@ function manifestInputs(manifest: KubernetesObject, namespace: string, secrets: 
     metadata: { ...manifest.metadata, namespace },
     type: manifest.type as string | undefined,
     immutable: manifest.immutable as boolean | undefined,
-    // The program `base64` breaks its output into lines.
+    // Remove whitespace from values under `data`, because the program `base64` breaks its output into lines.
     data: resolve(manifest.data, (_, secret) => secret.replace(/\s/g, "")),
     stringData: resolve(manifest.stringData, escapedFor),
   };

@@ -1,6 +1,6 @@
 /**
- * Keeps an unchanged node's machine configuration in the form (the version of Orrery's own patches) that it was
- * deployed with, so that updating Orrery shows no changes.
+ * Decides which form a node's machine configuration gets. A form is a version of Orrery's own configuration patches. An
+ * unchanged node keeps the form that it was deployed with, so that updating Orrery shows no changes.
  */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
@@ -13,7 +13,7 @@ type Text = () => pulumi.Output<string>;
 
 export interface AppliedConfiguration {
   text: pulumi.Output<string>;
-  /** Value for the node's record. It only differs from the stored one if the node changes. */
+  /** The form to store in the state for this node. It only differs from the stored one if the node changes. */
   record: pulumi.Input<FormRecord | undefined>;
 }
 
@@ -21,7 +21,7 @@ interface Forms {
   /** The form that the node gets with a change. */
   next: RecordedForm;
   generate: (form: RecordedForm) => pulumi.Output<string>;
-  /** The texts that a node without a record can have. */
+  /** The configurations to try, by their hash, if the state does not name the node's form. */
   guesses: readonly Text[];
 }
 
@@ -47,13 +47,13 @@ export function appliedConfiguration(
           return { text, record: isSame ? next : { ...next, replaces: { hash, ...(form && { form }) } } };
         });
   const found = search(form ? [() => generate(form)] : guesses);
-  // The text stays unknown if `--target` skips the installer, and the node then does not change.
+  // If `--target` skips the installer, the text stays unknown and the node does not change, so keep the stored form.
   const ifUnknown = pulumi.runtime.isDryRun() ? (pulumi.runtime.unknownValue as never) : stored;
   return { text: found.text, record: knownValue(found).then((known) => (known ? known.record : ifUnknown)) };
 }
 
 /**
- * Returns the form that the node really has. An `up` stores its records before it changes the nodes, and can fail
+ * Returns the form that the node really has. An `up` stores the new forms before it changes the nodes, and can fail
  * before it reaches this node.
  */
 function appliedForm({ replaces, ...form }: FormRecord, hash: string): RecordedForm | undefined {

@@ -49,9 +49,11 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
     const args = {
       node: addressOf(node),
       ...(node.metal ? { endpoint: metalEndpoint(node, deployed, configurations.get(node.name)) } : {}),
-      // Maintenance mode only supports `auto`. For a running node, the gate has already checked whether it can reboot.
+      // Maintenance mode only supports `auto`. For a running node, a hook has already checked whether it is safe to
+      // reboot.
       applyMode: "auto",
-      // This write-only property is only stored once in the state, and a renewed certificate does not change the node.
+      // The provider's write-only (`Wo`) property is only stored once in the state, and a renewed certificate in it
+      // does not change the node.
       clientConfigurationWo: clientConfiguration,
       machineConfigurationInputWo: configurations.get(node.name),
       ...frozen.inputs,

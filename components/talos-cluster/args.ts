@@ -1,4 +1,4 @@
-/** What the steps of `TalosCluster` are built from. */
+/** The arguments and helpers that the functions which build a `TalosCluster` share. */
 import type * as pulumi from "@pulumi/pulumi";
 import type { NodePlan } from "../../src/model/facts.ts";
 import { hasResource } from "../../src/model/offline.ts";
@@ -11,17 +11,21 @@ import type { ConfigurationArgs } from "./configurations.ts";
 export interface TalosClusterArgs extends ConfigurationArgs {
   /** Resources that must exist before VMs are created and bare-metal machines are configured. */
   network: pulumi.Resource[];
-  /** Systems that the nodes must run. */
+  /** The Talos systems that the nodes must run. */
   systems: PlannedSystems;
   /** Folder for etcd snapshots. */
   snapshotFolder: string;
-  /** Bucket that also receives them. @default none */
+  /** Bucket that also receives the etcd snapshots. @default none */
   backupStore?: pulumi.Output<StoreAccess>;
   /** Cilium, if it is upgraded before the nodes. @default it is deployed after the nodes */
   cilium?: Promise<pulumi.Resource[]>;
-  /** Resolves after `cilium`, to whether the engine has upgraded Cilium. @default the nodes do not wait for it */
+  /** Resolves after `cilium`, to whether Pulumi has upgraded Cilium. @default the nodes do not wait for it */
   hasCilium?: () => Promise<boolean>;
-  /** New workers that can only boot once the cluster's Tinkerbell runs, so that no add-on may wait for them. @default none */
+  /**
+   * New workers that can only boot once the cluster's Tinkerbell (its network boot server) runs. No add-on may wait for
+   * them.
+   * @default none
+   */
   netboot?: { nodes: readonly string[]; tinkerbell: Promise<pulumi.Resource[]> };
   /** State of the stack. */
   deployedStack: DeployedStack;
@@ -46,7 +50,7 @@ export function nodesWith(type: string, { facts, deployed }: TalosClusterArgs): 
   return facts.nodes.filter((node) => hasResource(node, type, deployed));
 }
 
-/** Returns the resources of the nodes that do not wait for the cluster's own Tinkerbell. */
+/** Returns the resources of the nodes that do not wait for the cluster's own network boot server, Tinkerbell. */
 export function withoutNetbooted(
   { netboot }: TalosClusterArgs,
   byNode: ReadonlyMap<string, pulumi.Resource>,

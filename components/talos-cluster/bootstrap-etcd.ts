@@ -18,7 +18,10 @@ interface Inputs {
   hooks: NodeHooks;
 }
 
-/** Runs `lifecycle/bootstrap.ts`. The provider's bootstrap cannot be repeated after an interruption, but this one can. */
+/**
+ * Creates the command that bootstraps etcd with `lifecycle/bootstrap.ts`. Unlike the Talos provider's own bootstrap
+ * resource, it can be repeated after an interruption.
+ */
 export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured, hooks }: Inputs): Command {
   const { parent, facts, config, cilium, deployed } = cluster;
   const { revert, beforeBootstrap } = hooks;
@@ -29,7 +32,8 @@ export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured
     controlPlanes: members.map((node) => ({ name: node.name, address: addressOf(node) })),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
   };
-  // A new count updates the resource, so that the engine calls the revert hook. A destroy doesn't.
+  // Count the runs that revert an unfinished change. A new count updates the resource, so that Pulumi calls the
+  // `revert` hook, which a destroy never does.
   const reverts = (deployed.reverts ?? 0) + (revert ? 1 : 0);
   const before = revert
     ? withoutNetbooted(cluster, configured)

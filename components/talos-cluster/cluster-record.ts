@@ -9,15 +9,15 @@ import { nodeRecords } from "./node-records.ts";
 
 interface Inputs {
   talosconfig: pulumi.Output<string>;
-  /** Forms of the machine configurations, by the names of their nodes. */
+  /** The version of Orrery's configuration patches (the "form") that each node has, by node name. */
   forms: ReadonlyMap<string, AppliedConfiguration["record"]>;
   bootstrap: pulumi.Resource;
   lifecycle: NodeLifecycle;
 }
 
 /**
- * Returns the outputs of the component, from which the next run reads what this one has begun. The stack has no outputs
- * before its first `up` succeeds.
+ * Returns the outputs of the `TalosCluster` component, from which the next run reads what this one has begun. The
+ * stack's outputs cannot serve for that, because there are none before its first `up` succeeds.
  */
 export function clusterRecord(
   cluster: ClusterContext,
@@ -34,7 +34,8 @@ export function clusterRecord(
   );
   const { talos, kubernetes, cilium } = facts.release;
   const release = { name: facts.releaseName, talos, kubernetes, cilium, schematic: cluster.image.schematic };
-  // A refused run must not record that an upgrade has begun.
+  // Only store the new versions once the checks before the first change have passed, because a refused run must not
+  // record that an upgrade has begun.
   const mayBegin = Promise.resolve(deployedStack.preflight?.whenPassed);
   const due = pulumi.output(hooks.revert ? bootstrap.urn : mayBegin.then(() => ""));
   const canaries = cluster.canaries && { nodes: cluster.canaries.nodes, release: cluster.canaries.release };

@@ -34,7 +34,7 @@ export interface ConfigurationArgs extends MachineContext {
   metalInstallers: Record<string, pulumi.Input<string>>;
   /** Installers of VMs with their own extensions, by node name. */
   vmInstallers: Record<string, pulumi.Input<string>>;
-  /** Nodes with the installers of another release. @default none */
+  /** The nodes that are upgraded first, with the Talos installers of the new release. @default none */
   canaries?: Canaries & { installers: Record<string, pulumi.Input<string>> };
   /** Requirements of add-ons for the machines. */
   requirements: readonly MachineRequirement[];
@@ -54,7 +54,7 @@ type Patches = pulumi.Output<string[]>;
 interface Configurations {
   /** The secret configuration of each node, by name. */
   configurations: Map<string, pulumi.Output<string>>;
-  /** Their forms, for the records of the nodes. */
+  /** The version of Orrery's own patches (the "form") that each node has, to be stored in the state. */
   forms: Map<string, AppliedConfiguration["record"]>;
 }
 
@@ -67,8 +67,8 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
     const installer = pulumi.output(own ?? image.installer);
     const patches = (form: PatchForm): Patches =>
       installer.apply((each) => pulumi.all(resolveTexts(patchesIn(form)(node, each), secretKeys)));
-    // The provider's Talos library can read all documents up to its own Talos version, and deployed nodes have the text
-    // that it generates. Newer versions need `talosctl`.
+    // Use Pulumi's Talos provider for the Talos versions that its library can read, because deployed nodes have the
+    // text that it generates. Newer versions need `talosctl`.
     const generate = onceForEachForm((form) =>
       hasDocuments(facts.release.talos)
         ? withTalosctl(facts, node, patches(form), cluster, similar)
@@ -85,7 +85,7 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
     });
     return { name: node.name, ...applied };
   });
-  // Only the finished text shows whether a node keeps an earlier form.
+  // Warn from the finished texts, because only they show whether a node keeps an earlier version of the patches.
   pulumi.all(nodes.map(({ text }) => text)).apply((texts) => {
     const warning = isMocked() ? undefined : bootTimeoutWarning(args, texts);
     if (warning) void pulumi.log.warn(warning);
@@ -108,7 +108,8 @@ function onceForEachForm<T>(create: (form: PatchForm) => T): (form: PatchForm) =
 
 function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, cluster: Cluster, similar: SimilarNodes) {
   return pulumi.all([cluster.secrets.machineSecrets, patches]).apply(async ([secrets, texts]) => {
-    // A destroy plans the facts without the state.
+    // In a destroy, `facts` is planned without the state and can lack the configuration version, so take it from the
+    // state.
     const { firstTalos = documentForm, nodes } = cluster.deployed;
     const configurationVersion = facts.configurationVersion ?? (firstTalos === documentForm ? firstTalos : olderForm);
     const plain = revealed<object>(secrets);
@@ -122,7 +123,8 @@ function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, clu
 
 function withProvider(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
   const { machineConfiguration } = getConfigurationOutput(requestFor(facts, node, patches, secrets), { parent });
-  // Keeps the dependencies, which the SDK drops if a preview does not know an argument.
+  // Combine the result with its inputs to keep their dependencies, which the SDK drops if a preview does not know an
+  // argument.
   return pulumi
     .all([machineConfiguration, patches, secrets.urn])
     .apply(([text, texts]) => (!text && isMocked() ? mockedConfiguration(texts) : text));

@@ -19,7 +19,8 @@ export function renderTalosconfig({ parent, facts }: ClusterContext, secrets: Se
     },
     { parent },
   );
-  // The SDK drops the dependencies of a function whose arguments a preview does not know.
+  // Add the dependency on the secrets again. The SDK drops it if a preview does not know the arguments of a provider
+  // function.
   return pulumi.secret(pulumi.all([talosConfig, secrets.urn]).apply(([text]) => text));
 }
 
@@ -44,10 +45,9 @@ export function createKubeconfig(
 
 /**
  * Returns credentials as a secret. In the month before they expire, a preview does not know the renewed ones, and every
- * add-on would appear to change. It uses the current ones, with the same dependency.
- *
- * A saved plan therefore cannot contain a renewal. An unknown kubeconfig would not help: the engine then skips the
- * provider's `Check`, and the defaults that it adds to each Helm release during `up` violate the plan.
+ * add-on would appear to change. So a preview uses the current credentials, with the same dependency. A saved plan
+ * therefore cannot contain a renewal. An unknown kubeconfig would not help: Pulumi then skips the Kubernetes provider's
+ * `Check`, and the defaults that `Check` adds to each Helm release during `up` violate the plan.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/provider_plugin.go (`Check`).
  */
 export function knownCredentials(
@@ -57,6 +57,7 @@ export function knownCredentials(
 ): pulumi.Output<string> {
   if (!current) return pulumi.secret(renewed);
   if (pulumi.runtime.isDryRun()) return pulumi.secret(source.urn.apply(current));
-  // A refresh and a destroy also run the program, but renew nothing.
+  // A refresh and a destroy also run the program, but renew nothing, so use `current` if the resource's credentials
+  // have expired.
   return pulumi.secret(renewed.apply((text) => (isExpired(text) ? current() : text)));
 }

@@ -82,7 +82,7 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
       : undefined,
     pciMappings: Array.isArray(hostpcis) ? hostpcis.map(({ mapping }) => String(mapping)) : undefined,
     macAddress: typeof device?.macAddress === "string" ? device.macAddress.toLowerCase() : undefined,
-    // The provider returns 0 for an untagged device.
+    // The provider returns the VLAN ID 0 for an untagged device, which becomes undefined here.
     network:
       typeof device?.bridge === "string"
         ? { bridge: device.bridge, vlanId: Number(device.vlanId) || undefined }

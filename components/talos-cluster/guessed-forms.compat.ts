@@ -1,7 +1,7 @@
 /**
- * Lists the forms of patches that an old node can have.
- * Up to Orrery 1.5, the record of a node did not name the form of its patches. The search for it ends with the node's
- * next change. Never add a form here: a new one belongs in `src/talos/config/patches/patch-forms.ts`.
+ * Lists the forms (versions of Orrery's own configuration patches) that an old node can have. Up to Orrery 1.5, the
+ * state did not name a node's form, so each is tried against the hash of the applied configuration, until the node next
+ * changes. Never add a form here: a new one belongs in `src/talos/config/patches/patch-forms.ts`.
  */
 
 import type { ClusterFacts, NodePlan } from "../../src/model/facts.ts";
@@ -13,11 +13,15 @@ import { hasLimitedVolume } from "../../src/talos/config/volume-growth.compat.ts
 
 interface Guess {
   form: PatchForm;
-  /** Whether the provider has generated it, although `talosctl` now does for this version of Talos. @default false */
+  /**
+   * Whether Pulumi's Talos provider generated the configuration, although `talosctl` now does that for this Talos
+   * version.
+   * @default false
+   */
   isOfProvider?: true;
 }
 
-/** Returns the forms that a node without a record can have, the newest first. */
+/** Returns the forms that a node can have if the state names none, the newest first. */
 export function guessedForms(facts: ClusterFacts, node: NodePlan): Guess[] {
   const [third, second, first] = earlierForms as [PatchForm, PatchForm, PatchForm];
   const forms = [patchForms["v1.5"], ...(hasLimitedVolume(node) ? [fixedVolumesForm] : []), third, second];

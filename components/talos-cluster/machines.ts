@@ -11,13 +11,14 @@ import type { NodeLifecycle } from "./node-lifecycle.ts";
 interface Machines {
   /** By the names of their nodes. */
   vms: Map<string, pulumi.Resource>;
-  /** Rules of Proxmox VE's high availability for them. */
+  /** Proxmox VE's high availability rules for these VMs. */
   haRules: pulumi.Resource[];
 }
 
 /**
  * Creates a VM for each node that isn't bare metal.
- * @param forms the records of the nodes' configurations, which are the last values that the component's outputs wait for
+ * @param forms the version of each node's configuration patches. These are the last values that the component's outputs
+ * wait for
  */
 export function createMachines(
   cluster: ClusterContext,
@@ -56,8 +57,8 @@ export function createMachines(
 }
 
 /**
- * Delays the creation of a VM that replaces a lost VM until the component has recorded the replacement. Otherwise,
- * after a killed run, the next run would mistake the new VM for a clone.
+ * Delays the creation of a VM that replaces a lost VM until the component has stored in its outputs that the VM may be
+ * replaced. Otherwise, after a killed run, the next run would mistake the new VM for a clone.
  */
 function afterRecords({ name, deployed }: ClusterContext, forms: ReadonlyMap<string, unknown>): pulumi.ResourceHook[] {
   if (!Object.values(deployed.vmRecords?.vms ?? {}).some(({ mayBeReplaced }) => mayBeReplaced)) return [];

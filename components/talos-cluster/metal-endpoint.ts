@@ -4,9 +4,10 @@ import type { MaybeObserved } from "../../src/model/observed.ts";
 import { sha256 } from "../../src/util/checksums.ts";
 
 /**
- * Returns the address to which the provider sends the configuration of a bare-metal node. It would erase any machine at
- * `maintenanceAddress`, so an installed node gets changes at its own address, and `Rejoin` installs its replacement.
- * The address of the installation stays in the state until the configuration changes.
+ * Returns the address to which the provider sends the configuration of a bare-metal node. Sending it to
+ * `maintenanceAddress` would erase whichever machine waits there, so an installed node gets changes at its own address.
+ * A replacement machine is installed by the class `Rejoin` instead. The address of the installation stays in the state
+ * until the configuration changes.
  */
 export function metalEndpoint(
   { name, metal, addresses }: NodePlan,

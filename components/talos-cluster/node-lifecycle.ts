@@ -1,6 +1,7 @@
 /**
- * What happens to nodes that already run: hooks pass each change through the gate in `operations`, and the end of a run
- * restores the nodes that are outside the cluster.
+ * Manages the nodes that already run. Resource hooks pass each change through the gate in `src/operations`, which
+ * checks the cluster's health before a node changes. At the end of a run, nodes that have dropped out of the cluster
+ * are restored.
  */
 import * as pulumi from "@pulumi/pulumi";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
@@ -63,16 +64,16 @@ export class NodeLifecycle {
     });
   }
 
-  /** Must be called when all resources are declared. Ends the rollout when the engine has changed them. */
+  /** Must be called when all resources are declared. Ends the rollout when Pulumi has changed them. */
   follow(resources: Required<NodeResources>): void {
     const { configured, bootstrap, haRules } = resources;
     this.resources = resources;
-    // A preview changes no nodes, so it can already ask them while resources are planned.
+    // A preview changes no nodes, so it need not wait for these resources before it queries the nodes.
     const changing = pulumi.runtime.isDryRun() ? [] : [...configured.values(), bootstrap, ...haRules];
     this.changed = Promise.all(changing.map(({ urn }) => whenKnown(urn))).then(() => this.hooks.endRollout());
   }
 
-  /** Configurations of the nodes, except those that wait for Tinkerbell. */
+  /** Configurations of the nodes, except those that wait for the cluster's network boot server, Tinkerbell. */
   get configurations(): pulumi.Resource[] {
     return withoutNetbooted(this.cluster, this.resources.configured);
   }
@@ -82,7 +83,10 @@ export class NodeLifecycle {
     return this.settled.promise;
   }
 
-  /** Waits until the nodes have changed. An update then restores absent ones, and a preview returns their names. */
+  /**
+   * Waits until the nodes have changed. An update then restores the nodes that are missing from the cluster, and a
+   * preview returns their names.
+   */
   async settle(): Promise<string[]> {
     try {
       const { absent = [], pending = [] } = await this.hooks.rejoin(this.changed);

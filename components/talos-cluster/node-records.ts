@@ -21,8 +21,9 @@ type NodeRecord = Pick<
 >;
 
 /**
- * Returns facts about each node that no resource contains, for the outputs of the component. A node that was removed from
- * the stack file keeps its record until it has left the state. An offline node keeps it until it returns.
+ * Returns facts about each node that no resource contains, to be stored as the node's record in the outputs of
+ * `TalosCluster`. A node that was removed from the stack file keeps its record until it has left the state. An offline
+ * node keeps it until it returns.
  */
 export function nodeRecords(
   { nodes: all, addresses, dnsDomain }: ClusterFacts,
@@ -63,7 +64,8 @@ export function nodeRecords(
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
   const growing = nodes.map((node) => mustGrowVolumes(node, deployed.nodes.get(node.name)));
-  // A partition stays encrypted while its patch has its own `encryption`.
+  // Keep the partitions that were recorded as encrypted, because one stays encrypted while a patch sets its own
+  // `encryption`.
   const encrypted = nodes.map((node) => {
     const before = deployed.nodes.get(node.name)?.encryptedPartitions ?? [];
     return [...new Set([...before, ...(encryptedOf?.(node) ?? [])])];

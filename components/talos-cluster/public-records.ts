@@ -23,12 +23,15 @@ export class PublicRecords {
   constructor(context: Context) {
     this.context = context;
     this.placedPatches = placedClusterPatches(context);
-    // Record the patches without `grow`, because the record would otherwise change for nodes that keep their
-    // configuration.
+    // Record the patches without the volume setting `grow`, because the record would otherwise change for nodes that
+    // keep their configuration.
     this.recordedPatches = placedClusterPatches({ ...context, ...fixedVolumesForm });
   }
 
-  /** Returns the record for the state, and reports one that differs from the stored one. */
+  /**
+   * Returns a node's digests for the state. If they differ from the stored ones, it tells `orrery up` to run its
+   * update.
+   */
   forState(node: NodePlan): string {
     const record = this.planned(node);
     if (record !== this.context.deployed.nodes.get(node.name)?.publicValues) sendReport({ kind: "outdated-records" });

@@ -9,12 +9,16 @@ import { type IdentitySecrets, passwordOf } from "../../src/operations/snapshots
 import { formOfNew } from "../../src/talos/config/forms/versions.ts";
 import type { ClusterContext } from "./args.ts";
 
-/** @param resetUnrecorded runs before a destroy deletes the only credentials for machines that the state does not have */
+/**
+ * Creates the Talos secrets.
+ * @param resetUnrecorded resets the machines that the state does not have, before a destroy deletes the only
+ * credentials for them
+ */
 export function createSecrets(
   { name, parent, facts, config, deployed, deployedStack }: ClusterContext,
   resetUnrecorded: () => Promise<void>,
 ): Secrets {
-  // A destroy calls the hooks that the last `up` has stored, so the hook always exists.
+  // Register the hook in every run, because a destroy calls the hooks that the last `up` has stored.
   const reset = resourceHook(`${name}-reset-unrecorded`, resetUnrecorded);
   const installsMetal = onlineNodes(facts.nodes).some(
     ({ name, metal, isKept }) => metal && !isKept && !(deployed.nodes.has(name) && deployedStack.hasGuard),

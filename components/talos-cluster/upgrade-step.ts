@@ -19,7 +19,7 @@ interface Inputs {
 export function upgradeStep(cluster: ClusterContext, { upgrade, machines, first }: Inputs): pulumi.Resource {
   const { name, parent, network, cilium, isImport } = cluster;
   const args = { environment: upgrade.inputs, addPreviousOutputInEnv: false };
-  // The engine cannot create a resource that depends on one that it skips.
+  // An import skips the VMs and the network, and Pulumi cannot create a resource that depends on a skipped one.
   const dependsOn = isImport ? [] : first.then(async () => [...network, ...machines, ...((await cilium) ?? [])]);
   return upgrade.attach(first, (hooks) => new Command(upgradeName(name), args, { parent, dependsOn, hooks }));
 }

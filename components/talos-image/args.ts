@@ -9,7 +9,7 @@ import type { MetalMachine } from "./image-plan.ts";
 
 /** The complete arguments of `TalosImage`. */
 export interface TalosImageArgs extends WithGroups {
-  /** Name of the release, for messages. */
+  /** Name of the release (a set of versions in the stack `shared`), for messages. */
   releaseName: string;
   release: Release;
   /** `publish` builds the image and uploads it to the hosts; `use` refers to a published image. */

@@ -14,7 +14,7 @@ export function uploadGuard(api: Pick<ProxmoxApi, "call">, folder: string): pulu
     const id = `${datastoreId}:iso/${basename(sourceFile.path)}`;
     const path = `/nodes/${nodeName}/storage/${datastoreId}/content?content=iso`;
     const found = (await api.call<{ volid: string; size: number }[]>("GET", path)).find(({ volid }) => volid === id);
-    // The provider reports a missing build.
+    // If the built file is missing, leave the error to the upload itself.
     const built = statSync(resolve(folder, sourceFile.path), { throwIfNoEntry: false });
     if (!found || !built || found.size === built.size) return;
     throw new Error(

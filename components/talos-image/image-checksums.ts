@@ -25,7 +25,10 @@ export interface DeployedImages {
   destroying?: boolean;
 }
 
-/** Hashes of an Image Factory's images. A preview downloads nothing, and only records digests for a saved plan. */
+/**
+ * Hashes of an Image Factory's images. A preview downloads no image, and only records the digests of installers if it
+ * saves a plan.
+ */
 export class ImageRecords {
   private readonly folder: string;
   private readonly deployed: DeployedImages;
@@ -66,8 +69,8 @@ export class ImageRecords {
   }
 
   /**
-   * Returns the reference of Talos' imager with its digest. An existing build keeps its reference, because another
-   * script would run again.
+   * Returns the reference of Talos' imager with its digest. An existing build keeps its reference, because a changed
+   * script would make Pulumi build again.
    * @param build name of the resource that runs the imager
    * @throws pulumi.RunError if the imager is not available
    */

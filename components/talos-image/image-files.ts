@@ -1,8 +1,8 @@
 /**
  * Deletes boot images, but only with `retiredImages: remove`, because another site on the same storage uses the same
- * file for the same release. The provider would delete whichever file has the name. Proxmox VE allows that even if the
- * ISO is in a VM's drive, and the VM then no longer starts. A hook does the deletion, because `retainOnDelete` can't
- * change in the run that drops a resource.
+ * file for the same release. Pulumi's Proxmox VE provider would delete whichever file has the name. Proxmox VE allows
+ * that even if the ISO is in a VM's drive, and the VM then no longer starts. A hook does the deletion, because
+ * `retainOnDelete` can't change in the run that drops a resource.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Delete`).
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -72,7 +72,7 @@ async function problemOf(context: Context, site: Site, urn: string): Promise<str
   const subject = `cannot delete the boot image ${id} on ${host}`;
   if (size !== undefined && found.size !== size)
     return `${subject}, because another file has taken its name (${found.size} bytes instead of ${size}); rename that file first`;
-  // A storage that has left the stack file can be a shared one.
+  // Treat a storage that has left the stack file as shared, and so check the VMs of all hosts.
   const isShared = site.proxmox.storages[storage]?.shared !== false;
   const references = await readReferences(api, mediaIn, (guest) => guest.isVm && (isShared || guest.host === host));
   const users = usersOf(references, id);
@@ -87,8 +87,8 @@ async function problemOf(context: Context, site: Site, urn: string): Promise<str
 }
 
 /**
- * Provides the hooks that delete boot images. Their resources must have `retainOnDelete`.
- * Create it in every run of the stack `shared`: the engine needs its hooks to delete a file that is no longer planned.
+ * Provides the hooks that delete boot images. Their resources must have `retainOnDelete`. Create it in every run of the
+ * stack `shared`: Pulumi needs its hooks to delete a file that is no longer planned.
  */
 export class ImageFiles {
   readonly hooks: pulumi.ResourceHookBinding;
@@ -101,7 +101,7 @@ export class ImageFiles {
   constructor(context: ApiContext, site: Site, apiOf: (host: string) => Client & Pick<ProxmoxApi, "run">) {
     this.recorded = recordedSizes(context);
     this.isRetained = hasRetainedFiles(context);
-    // A replaced file stays in use.
+    // If the resource is only replaced, its file stays in use and must not be deleted.
     const isReplaced = ({ name }: Step): boolean => this.planned.has(name) && !context.deployed.isDestroyed;
     const guard: Guard = async (step) => {
       if (isReplaced(step)) return allowed;
@@ -110,8 +110,8 @@ export class ImageFiles {
       return refusedIf(await problemOf({ ...context, api }, site, urn));
     };
     const removes = site.retiredImages === "remove";
-    // If the stored resource lacks `retainOnDelete`, the provider deletes the file itself, whether it has this hook or
-    // none.
+    // Also check before the first change if the stored resources lack `retainOnDelete`, because the provider then
+    // deletes the file itself, with or without this hook.
     const used = guardHook("boot-images", "used-boot-image", guard);
     if (removes || !this.isRetained) context.deployed.preflight?.beforeDeletions(guard);
     const [info, isPreview] = [hookLog("info"), pulumi.runtime.isDryRun()];
@@ -133,7 +133,8 @@ export class ImageFiles {
 
   /**
    * Returns the outputs of a `TalosImage` that record its files.
-   * @param sizes that the provider reports, by resource name. A refresh overwrites them, so a record wins
+   * @param sizes that the provider reports, by resource name. A refresh overwrites them, so a size that was recorded
+   * earlier takes precedence
    */
   outputs(sizes: ReadonlyMap<string, pulumi.Output<number>>): pulumi.Inputs {
     const entries = [...sizes].map(([name, reported]) => {
@@ -143,7 +144,7 @@ export class ImageFiles {
       return [name, pulumi.recover(size, () => recorded)];
     });
     if (entries.length === 0) return {};
-    // The engine reports no change for the options of a resource, so `orrery up` would end after its preview.
+    // Pulumi shows no change for new resource options, so tell `orrery up` not to end after its preview.
     if (!this.isRetained) sendReport({ kind: "outdated-records" });
     return { fileSizes: afterUp(Object.fromEntries(entries)), retainsFiles: true };
   }

@@ -1,4 +1,7 @@
-/** Names of image files, references and URLs. All contain version and schematic. */
+/**
+ * Builds the file names, references and URLs of Talos images. All contain the Talos version and the schematic ID, a
+ * hash of the image's extensions and kernel arguments.
+ */
 import type { Release } from "../../src/config/index.ts";
 
 /** Length of a shortened schematic ID. 48 bits are enough to distinguish the images of a project. */
@@ -30,7 +33,10 @@ export function installerReference(release: Release, schematic: string, platform
   return `${release.image.repository}/installer:${release.talos}-${schematic.slice(0, shortIdLength)}${suffix}`;
 }
 
-/** Source: github.com/siderolabs/image-factory, internal/profile/profile.go (`ParseFromPath`). */
+/**
+ * Returns the Image Factory's suffix for Secure Boot images.
+ * Source: github.com/siderolabs/image-factory, internal/profile/profile.go (`ParseFromPath`).
+ */
 function variantOf({ image }: Release): string {
   return image.source === "factory" && image.secureBoot ? "-secureboot" : "";
 }

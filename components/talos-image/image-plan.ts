@@ -1,3 +1,6 @@
+/**
+ * Plans the Talos boot image of a release (a set of versions and extensions), and the installers of single machines.
+ */
 import { deployCommand } from "../../src/config/command-name.ts";
 import type { Release, SharedConfig } from "../../src/config/index.ts";
 import type { ClusterFacts, NodePlan, PublishedImage } from "../../src/model/facts.ts";
@@ -7,7 +10,7 @@ import { type ImageLocation, imageLocations } from "./locations.ts";
 import { type MachineExtensions, type Schematic, schematicId, schematicOf } from "./schematic.ts";
 
 export interface ImagePlan {
-  /** `v1.11.5-a1b2c3d4e5f6` */
+  /** Name from the Talos version and the schematic ID, such as `v1.11.5-a1b2c3d4e5f6`. */
   name: string;
   schematic: Schematic;
   fileName: string;
@@ -18,7 +21,7 @@ export interface ImagePlan {
 /** A machine with its own installer. */
 export interface MetalMachine extends MachineExtensions {
   name: string;
-  /** @default that of the release */
+  /** Whether the machine uses Secure Boot. @default the setting of the release */
   secureBoot?: boolean;
   /** Reference of the user's own installer. @default built from the release */
   installer?: string;

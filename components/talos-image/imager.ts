@@ -1,7 +1,9 @@
 import type { Release } from "../../src/config/index.ts";
 import type { Schematic } from "./schematic.ts";
 
-/** Smaller files are not bootable. They are incomplete because the disk was full, or come from the lab. */
+/**
+ * A smaller ISO is built again. It is either incomplete because the disk was full, or a dummy from the simulated lab.
+ */
 const smallestIsoMiB = 20;
 
 export interface ImagerBuild {
@@ -17,10 +19,10 @@ export interface ImagerBuild {
 }
 
 /**
- * Builds the ISO into the folder and pushes the installer. The names of both identify their content, so existing ones
- * are not built again and an interrupted run continues. docker and crane use their own credentials for the registry:
- * the script contains none, because it is part of the state. Their output goes to a log file next to the ISO for the
- * same reason; the script prints its end if they fail.
+ * Returns a shell script that runs Talos' imager. It builds the ISO into the folder and pushes the installer. The names
+ * of both identify their content, so existing ones are not built again and an interrupted run continues. docker and
+ * crane use their own credentials for the registry: the script contains none, because it is part of the state. Their
+ * output goes to a log file next to the ISO for the same reason; the script prints its end if they fail.
  */
 export function imagerScript(build: ImagerBuild): string {
   const { release, platform } = build;

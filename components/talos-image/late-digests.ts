@@ -21,8 +21,8 @@ export function extensionImages(release: Release): string[] {
 }
 
 /**
- * Returns the configuration with the references from which existing images were built. Their digests apply as soon as the
- * release needs another image.
+ * Returns the settings without the extension digests that were added after an image was built. Those digests apply as
+ * soon as the release needs another image.
  * @param folder with the checksums
  * @param exists returns whether an image with this name was published
  */

@@ -12,7 +12,10 @@ export interface ImageLocation {
   hosts: string[];
 }
 
-/** Returns the locations that need a copy of a boot image: one for each shared storage of a group, and one for each other host. */
+/**
+ * Returns the locations that need a copy of a boot image: one for each shared storage of a group of hosts with one API
+ * endpoint, and one for each other host.
+ */
 export function imageLocations(
   proxmox: SharedConfig["proxmox"],
   groups: readonly GroupProvider[] = [],

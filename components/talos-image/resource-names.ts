@@ -12,14 +12,19 @@ export function privateFactoryOf({ image }: Release): { origin: string; host: st
   return url && url.origin !== publicFactory ? { origin: url.origin, host: url.host.replaceAll(":", "-") } : undefined;
 }
 
-/** Another factory needs another resource, because the provider only registers a schematic when it is created. */
+/**
+ * Returns the type and name of the resource that creates an image. Another factory needs another resource, because the
+ * provider only registers a schematic when it is created.
+ */
 export function imageResourceOf(release: Release, image: string): { type: string; name: string } {
   if (release.image.source !== "factory") return { type: types.localCommand, name: `${image}-build` };
   const host = privateFactoryOf(release)?.host;
   return { type: types.schematic, name: host ? `${image}-schematic-${host}` : `${image}-schematic` };
 }
 
-/** Returns the name of the `TalosImage` with the installers of a cluster's canaries. */
+/**
+ * Returns the name of the `TalosImage` with the installers of a cluster's canaries, the nodes that are upgraded first.
+ */
 export function canaryImageOf(cluster: string): string {
   return `${cluster}-canaries`;
 }
@@ -34,7 +39,11 @@ export interface InstallerResource {
   nodes: readonly string[];
 }
 
-/** @param canaries has the new release, and only the canaries as nodes. @default none */
+/**
+ * Returns the resources of the installers that a cluster creates itself.
+ * @param canaries has the new release, and only the canaries as nodes.
+ * @default none
+ */
 export function installerResources(facts: ClusterFacts, canaries?: ClusterFacts): InstallerResource[] {
   const resourcesOf = (image: string, of: ClusterFacts): InstallerResource[] =>
     planInstallers(of.release, machinesIn(of, "metal"), machinesIn(of, "vm")).map(({ name, machines }) => ({

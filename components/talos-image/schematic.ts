@@ -15,15 +15,15 @@ export interface Schematic {
 }
 
 export interface MachineExtensions {
-  /** Names. For the imager, the release contains their images. */
+  /** Names of the machine's own extensions. For the imager, the release lists their images. */
   extensions: string[];
   /** Whether to include the extensions of the release. @default true */
   releaseExtensions?: boolean;
   /** Extensions of the release to leave out. @default none */
   excludedExtensions?: string[];
-  /** @default none */
+  /** The Talos overlay, for a single-board computer. @default none */
   overlay?: Overlay;
-  /** @default those of the release */
+  /** Extra kernel arguments. @default those of the release */
   kernelArguments?: string[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * Handles the firewall rule lists that earlier Orrery releases have stored. The provider deletes rules by position
- * unless the state has `retainOnDelete`. So a list with an administrator's rules, or a group that other guests use, is
- * registered once more with that option before it can be deleted.
+ * Handles the firewall rule lists that earlier Orrery versions have stored. Pulumi's Proxmox VE provider deletes rules
+ * by position unless the state has `retainOnDelete`. So a list with an administrator's rules, or a group that other
+ * guests use, is registered once more with that option before it can be deleted.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { type Observation, observe } from "../../../src/model/observation.ts";
@@ -16,7 +16,7 @@ export async function listsToKeep(
   isOwn: OwnReference,
 ): Promise<string[]> {
   const isShared = async (list: RuleList, now: FoundList | undefined): Promise<boolean> => {
-    // The provider would also fail to delete a missing group.
+    // Also keep a missing group from the provider, which would fail to delete it.
     if (!now || isForeignGroup(list, now) || foreignRules(list, now).length > 0) return true;
     if (!("group" in list.owner)) return false;
     const { group } = list.owner;
@@ -27,7 +27,8 @@ export async function listsToKeep(
   for (const [name, list] of unplanned) {
     const now = found.get(name);
     if (!list.stored || list.record || !now) continue;
-    // Previews often run without access to Proxmox VE.
+    // If the list cannot be read, an update keeps it. A preview does not, because previews often run without access to
+    // Proxmox VE.
     if (!(now.isKnown ? await isShared(list, now.value) : !pulumi.runtime.isDryRun())) continue;
     kept.push(name);
   }

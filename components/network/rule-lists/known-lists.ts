@@ -12,7 +12,7 @@ import type { ListRecord } from "./ownership.ts";
 
 /** Settings of a resource that changes a list through the REST API. */
 export interface ListSettings {
-  /** Name of the provider's resource. */
+  /** Name of the resource with which Pulumi's Proxmox VE provider manages the same list. */
   list: string;
   vmId?: number;
   rules: Rule[];
@@ -21,7 +21,10 @@ export interface ListSettings {
 interface Use {
   /** Whether the stack file asks for the list. */
   isPlanned: boolean;
-  /** False if the list cannot exist yet, or if this run leaves its owner alone. */
+  /**
+   * Whether to read the list from Proxmox VE. False if it cannot exist yet, or if this run leaves its VM or group
+   * alone.
+   */
   isRead: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Decides which firewall rules in a list are Orrery's, and whether the provider or the REST API can change them without
- * touching an administrator's rules. Pure functions.
+ * Decides which firewall rules in a list are Orrery's, and whether Pulumi's Proxmox VE provider or the REST API can
+ * change them without touching an administrator's rules. Pure functions.
  */
 import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../src/proxmox/firewall/rules.ts";
 import { hasOwnKind, isFormerRule } from "../firewall.ts";
@@ -19,9 +19,12 @@ export interface KnownList {
   comment?: string;
   /** Outputs of the provider's resource. They include all rules that a refresh has found. @default not in the state */
   stored?: FoundRule[];
-  /** @default the list was deployed without a record, or is new */
+  /** The rules that Orrery last wrote. @default the list is new, or was deployed before Orrery recorded its rules */
   record?: ListRecord;
-  /** Rules in the settings of the resource for the REST API. @default not in the state */
+  /**
+   * The rules that Orrery writes through the REST API, after taking the list over from the provider.
+   * @default the list was not taken over
+   */
   handedOver?: Rule[];
 }
 
@@ -66,16 +69,16 @@ export function ruleChanges(list: KnownList, rules: readonly FoundRule[]): { add
 }
 
 /**
- * Who writes a list of rules in this run.
- * With `provider`, it updates the list, which deletes all rules that are not in its inputs. With `nobody`, the list has
- * other rules and needs no change. With `api`, the program changes its own rules through the REST API.
+ * Who writes a list of rules in this run. With `provider`, the provider updates the list, which deletes all rules that
+ * are not in its inputs. With `nobody`, the list has other rules and needs no change. With `api`, the program changes
+ * its own rules through the REST API.
  */
 export type Writer = "provider" | "nobody" | "api";
 
 export interface Circumstances {
   /** Whether this run enables the firewall of the cluster. */
   isEnabling: boolean;
-  /** Whether the program has transforms, whose results it does not know. */
+  /** Whether the user's program has Pulumi transforms, whose results Orrery cannot see. */
   hasTransforms: boolean;
 }
 
@@ -85,14 +88,16 @@ export interface Circumstances {
  */
 export function writerOf(list: KnownList, found: FoundList | undefined, run: Circumstances): Writer {
   const { stored, record, handedOver } = list;
-  // The provider's state no longer has the rules that are deployed.
+  // Once the REST API has taken a list over, it keeps it, because the provider's state no longer has the deployed
+  // rules.
   if (handedOver) return "api";
   if (!found) return "provider";
   if (isForeignGroup(list, found) && !stored) return "provider";
   const foreign = foreignRules(list, found);
   if (foreign.length === 0 && !isForeignGroup(list, found)) return "provider";
   if (!stored) return "api";
-  // A transform may have added these rules, and only the engine sees the result of transforms.
+  // Leave the list to the provider if a transform may have added the other rules. Only Pulumi sees the result of
+  // transforms.
   const canBeTransformed = run.hasTransforms && foreign.length > 0 && without(foreign, stored).length === 0;
   if (record ? record.isTransformed : canBeTransformed) return "provider";
   const needsChange = (rules: FoundRule[]) => Object.values(ruleChanges(list, rules)).flat().length > 0;
