@@ -32,7 +32,7 @@ export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured
     controlPlanes: members.map((node) => ({ name: node.name, address: addressOf(node) })),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
   };
-  // Count the runs that revert an unfinished change. A new count updates the resource, so that Pulumi calls the
+  // Count the runs that revert an interrupted upgrade. A new count updates the resource, so that Pulumi calls the
   // `revert` hook, which a destroy never does.
   const reverts = (deployed.reverts ?? 0) + (revert ? 1 : 0);
   const before = revert

@@ -1,7 +1,7 @@
 /**
- * The program that the Pulumi `Command` named `replace` runs to replace machines of a downstream cluster. It can run
- * any number of times. The state of the cluster contains this path: do not move the file, because that would change the
- * resource.
+ * The program that the Pulumi `Command` with the suffix `-replace` runs to replace machines of a downstream cluster. It
+ * can run any number of times. The state of the cluster contains this path: do not move the file, because that would
+ * change the resource.
  */
 
 import { replaceMachines } from "../../../src/features/downstream/operations/replace-machines.ts";

@@ -1,6 +1,7 @@
 /**
- * The program that a cluster's Pulumi `Command` named `bootstrap` runs to bootstrap etcd. It can run any number of
- * times. The state of every cluster contains this path: do not move the file, because that would change the resource.
+ * The program that a cluster's Pulumi `Command` with the suffix `-bootstrap` runs to bootstrap etcd. It can run any
+ * number of times. The state of every cluster contains this path: do not move the file, because that would change the
+ * resource.
  */
 
 import { messageOf } from "../../../src/model/message.ts";

@@ -38,8 +38,8 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   const objects = programObjects();
   const run = passedRefusals();
   const isPreview = pulumi.runtime.isDryRun();
-  // `--target` or `--exclude` can select the old name of a renamed resource without the new one, so the deletion check
-  // must allow for skipped resources.
+  // `--target` or `--exclude` can select the old name of a renamed resource without the new one, so a skipped new
+  // resource still counts as the owner of its object.
   const keepsSkipped = isUsersUpdate(engineCommand());
   objects.state = state;
   // Avoid an unhandled rejection. Other code reports an unreadable state.
