@@ -32,7 +32,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
 
   // 1. Read the state, the outputs of `shared`, and the guests on the hosts.
   const { run, guard, files } = await beginClusterRun(stack, site, options);
-  // `around` adds the deletion guard after all other resources.
+  // `around` registers the deletion guard last: a resource whose delete hook can refuse a destroy.
   return guard.around(async () => {
     await inTurn((feature) => feature.keep?.(stack, run));
     const inputs = await readStackInputs(stack, files, run);

@@ -8,7 +8,7 @@ export interface ClusterCall {
 }
 
 export interface CommandRun {
-  /** Folder of the site. The options can name a copy. */
+  /** Folder of the site. `options` can point to a copy of it. */
   project: string;
   options: ProgramOptions;
   isStarted: boolean;

@@ -1,4 +1,7 @@
-/** Entry point for a folder that has stack files but no program. An edit of Orrery's own `index.ts` does not reach it. */
+/**
+ * Entry point for a folder that has stack files but no program. It is separate from Orrery's own `index.ts`, so that
+ * edits of that file don't affect such folders.
+ */
 import { resolve } from "node:path";
 import { program } from "./site-program.ts";
 

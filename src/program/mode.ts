@@ -16,13 +16,16 @@ export type Mode =
 export interface RecoveryRun {
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;
-  /** Time in ISO 8601 whose data lost items get. @default their latest backups */
+  /** Restores lost data as of this time, in ISO 8601. @default the latest backups */
   until?: string;
-  /** Selects which cluster's backups lost items get, if two clusters have written backups. @default the run fails */
+  /** Selects whose backups restore lost data, if two clusters have written backups. @default the run fails */
   line?: "earlier" | "later";
 }
 
-/** Returns whether the run repairs a cluster, and so does not wait for open decisions. */
+/**
+ * Returns whether the run repairs a cluster. Unlike `up`, a repair isn't blocked by risks that the user has yet to fix
+ * or accept in the stack file.
+ */
 export function isRepair({ kind }: Mode): boolean {
   return kind === "recover" || kind === "replace";
 }

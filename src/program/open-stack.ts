@@ -27,11 +27,11 @@ export interface OpenedStack {
   state: State;
   proxmox: ProxmoxGroups & { api: ProxmoxApi };
   conditions: ConditionGuard;
-  /** The Git checkout of this run, for the record in the state. */
+  /** The Git checkout of this run, which is stored in the state so that later runs can detect an older checkout. */
   checkout: Awaited<ReturnType<typeof guardCheckout>>;
-  /** Settings that override guards, for the same record. */
+  /** Settings that override safety checks, which are also stored in the state. */
   guardSettings: ReturnType<typeof reportOverrides>;
-  /** Returns the resources that the program has registered since. */
+  /** Returns the resources that the program has registered since the stack was opened. */
   resources: ReturnType<typeof collectResources>;
 }
 
@@ -42,7 +42,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
   const state = await readOwnState();
   await checkFlags(stack, state, options);
   const resources = collectResources(Object.keys(state));
-  // The checks can need what the component depends on.
+  // Wait for the dependencies of the user's `Cluster` component, because the checks below can need them.
   if (own) await whenRegistered([own.component]);
   const checkout = await guardCheckout(stack, state, options);
   options.signal?.throwIfAborted();
@@ -57,7 +57,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
 function warnOfSettings(stack: string, folder: string): void {
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) hookLog("warn")(warning);
-  // `orrery` reports them once for all stacks, even if it skips each of them.
+  // Only look for misspelled keys under the Pulumi CLI. `orrery` reports them itself, once for all stacks.
   for (const problem of commandRun.getStore() ? [] : misspelledKeys(folder, pulumi.getProject())) {
     const isReported =
       problem.file === stackFileName(stack) && ignored.some((text) => text.startsWith(`${problem.path} `));

@@ -37,7 +37,7 @@ export interface Caller {
    * false
    */
   afterShared?: boolean;
-  /** Whether a preview begins with a refresh, which the state does not contain. @default false */
+  /** Whether this is a preview with a refresh, whose results are not in the stored state. @default false */
   afterRefresh?: boolean;
   /** Whether a refresh precedes the run. No provider reads the nodes, so the program asks them. @default false */
   isRefreshed?: boolean;
@@ -55,7 +55,7 @@ export interface Caller {
   unprotected?: boolean;
   /** Checks of charts from a preview of the same command. @default each chart is fully checked */
   chartChecks?: CheckMemory;
-  /** Shares the backups before upgrades with the caller. @default the run takes them all */
+  /** Shares with the caller which add-ons were backed up before their upgrade. @default the run takes all backups */
   upgradeBackups?: {
     /** Add-ons whose backup the same command has started. */
     saved: Set<string>;
@@ -64,7 +64,7 @@ export interface Caller {
   };
 }
 
-/** The values that the features have found or opened at the start of a run. They add their own fields. */
+/** Values that optional features have found or opened at the start of a run. Each feature adds its own fields. */
 export interface Begun {
   /** Whether a copy of the state exists elsewhere, and could not be compared with it. @default false */
   isUncompared?: boolean;
@@ -93,13 +93,16 @@ export interface ProgramOptions {
   source?: string;
   /** Checked stack files. @default read from the folder */
   files?: StackFiles;
-  /** Folder with earlier copies of the stack files, if a command has accepted the invalid ones of neighbors. @default all must be valid */
+  /**
+   * Folder with earlier copies of the stack files, which replace the invalid files of other stacks. @default all files
+   * must be valid
+   */
   copies?: string;
   /** The checkout when `files` were read. @default as it is now */
   git?: GitHistory;
   /** Environment with the credentials for Proxmox VE. @default not checked here */
   env?: Record<string, string | undefined>;
-  /** Set unless the program returns the outputs of the run as those of the stack. @default none */
+  /** Set if the run belongs to a `Cluster` in the user's own program. @default none */
   own?: OwnProgram;
   /** @default the four components, and nothing else */
   compose?: Compose;

@@ -14,7 +14,10 @@ import type { Outputs } from "./options.ts";
 
 type Values = Record<string, unknown>;
 
-/** Has no effect, except that the engine compares its inputs. A program can only read outputs from the state. */
+/**
+ * A resource that only exists so that Pulumi diffs its inputs. Pass as `outputs` whatever a later run must read,
+ * because a program can't read inputs from the state.
+ */
 class Recorded extends pulumi.ComponentResource {
   constructor(type: string, name: string, inputs: pulumi.Inputs, outputs: pulumi.Inputs = {}) {
     super(type, name, inputs);
@@ -22,7 +25,7 @@ class Recorded extends pulumi.ComponentResource {
   }
 }
 
-/** Registers a resource for each release, with its settings as inputs. */
+/** Registers a resource for each release in `Pulumi.shared.yaml`, with its settings as inputs. */
 export function registerReleases(releases: SharedConfig["releases"]): void {
   for (const [name, release] of Object.entries(releases)) new Recorded(types.release, name, release);
 }
@@ -45,7 +48,7 @@ export function registerOutputChanges(state: State, next: Outputs, stored: Value
 /** Returns the next revision of an output. It awaits the value, so that the resource gets no dependencies. */
 async function revisionOf(next: unknown, stored: unknown, last: number): Promise<number | string> {
   const seen = await observe(() => knownValue(pulumi.output({ next })));
-  // An unknown value can turn out to be the same, which a saved plan must accept too.
+  // An unknown output may turn out unchanged, so its revision is unknown too. A saved plan then accepts either.
   if (!seen.isKnown || !seen.value) return afterUp(last + 1);
   return isSame(seen.value.next, revealed(stored)) ? last : last + 1;
 }

@@ -1,6 +1,7 @@
 /**
- * Decides what a run records about add-ons. A value that cannot change stays as recorded. Without a record, it comes from
- * the plan for a new add-on, and needs proof for a deployed one, because a state can already be wrong. Pure functions.
+ * Decides which facts about add-ons (namespace, delivery tool, Helm values) a run records in the Pulumi state.
+ * A value that can't change after the installation stays as recorded. If it isn't recorded yet, a new add-on takes it
+ * from the plan. A deployed add-on only does so if it's known to run with the planned values. Pure functions.
  */
 import type { AddonPlan, Values } from "../../addons/addon.ts";
 import { deployedValue } from "../../addons/delivery/deployed-values.ts";
@@ -20,7 +21,8 @@ type Charts = Pick<AddonRecords, "addons" | "values">;
 export function chartsToRecord(plan: ChartsPlan, deployed: Deployed): Charts {
   const stored: Charts = deployed.records?.() ?? { addons: {}, values: {} };
   const [gitStateOf, finished] = [gitChartStates(plan, deployed), finishedCharts(deployed)];
-  // A removal can fail or be refused. After a successful one, the record no longer counts.
+  // Keep the stored entries of the cluster's own add-ons, even removed ones, because a removal can fail or be refused.
+  // After a successful removal, the entry is ignored.
   const isOwn = ([key]: [string, unknown]): boolean => !key.includes("/");
   const addons = Object.fromEntries(Object.entries(stored.addons).filter(isOwn));
   const values = Object.fromEntries(Object.entries(stored.values).filter(isOwn));
@@ -28,7 +30,7 @@ export function chartsToRecord(plan: ChartsPlan, deployed: Deployed): Charts {
   for (const addon of plan.addons) {
     const { name, namespace, delivery, fromGit } = addon;
     const [record, chart] = [stored.addons[name], deployed.chartOf?.(name)];
-    // If a refresh has dropped the chart's resource, keep its record until the state has the resource again.
+    // If a refresh has dropped the chart's resource from the state, leave the add-on's record unchanged.
     if (!addon.chart || (chart?.isDropped && !fromGit)) continue;
     const isNew = !chart && finished({ addon: name }) === undefined;
     const fixed = fixedValues(addon, record, chart, () => isNew || gitStateOf(name) === "unchanged");

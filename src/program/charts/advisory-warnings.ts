@@ -32,13 +32,13 @@ interface Fault {
   /** Completes "version 1.0 ...". */
   text: string;
   hint: string;
-  /** @default it is not known to expose anything */
+  /** ID of the flaw, if it exposes or deletes data, or gives access. @default no such effect is known */
   leak?: string | undefined;
 }
 
 /** The versions that a cluster runs, which can differ from its stack files. */
 interface Running {
-  /** The plan with the `defaults` and `imageTags` that are deployed. */
+  /** The plan, with the deployed `defaults` (a numbered set of chart and image versions) and `imageTags`. */
   plan: ChartsPlan;
   charts: VersionOf;
   /** The objects in Git, whose images take precedence. */
@@ -58,7 +58,7 @@ export function knownLeaks(plan: ChartsPlan): { id: string; risk: string; fix: s
 }
 
 function plannedFaults(plan: ChartsPlan, known: readonly Advisory[]): Fault[] {
-  // Skip held versions: they already have a warning, and the newer version is only waiting for its turn.
+  // Skip versions that are kept until a staging cluster has run the newer one, because they already have a warning.
   const charts = plannedCharts(plan).filter(({ source }) => source !== "held");
   return faultsIn(charts, plannedImages(plan), known);
 }
@@ -87,7 +87,7 @@ function faultsIn(
   images: readonly PlannedImage[],
   known: readonly Advisory[],
 ): Fault[] {
-  // After a failure, the charts of a group can have different versions.
+  // Charts that share a version can differ after a failed upgrade, so check the oldest of each group.
   const oldestFirst = charts.toSorted((a, b) => compareVersions(a.chart.version, b.chart.version));
   const oldest = oneOfEachGroup(oldestFirst);
   const ofCatalogue = charts.filter((each) => oldest.includes(each) && !hasAddonFile(each.addon));
@@ -154,7 +154,7 @@ function imageFaults(
   return [{ kind: "image", name, cluster, version, ...summaryOf(found), hint }];
 }
 
-/** @param chart of the add-on that has the name of the image */
+/** Returns the edit that sets an image's tag. @param chart the chart of the add-on that is named like the image */
 function tagEdit(release: string, image: string, tag: string, chart: PlannedChart | undefined): string {
   const paths: readonly (readonly string[])[] = imagePaths[image as keyof typeof imagePaths] ?? [];
   const isOwn = (path: readonly string[]): boolean =>

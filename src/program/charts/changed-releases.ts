@@ -23,7 +23,7 @@ import { valueDigests } from "./running-charts.ts";
 import { isSameVersion, storedCharts } from "./stored-charts.ts";
 
 export interface PlannedRelease extends ReleaseOwner {
-  /** Name of the managed cluster that it runs in. @default the stack's own cluster */
+  /** Name of the downstream cluster that it runs in. @default the stack's own cluster */
   cluster?: string;
   chart: Chart;
   /** Helm values, in which secrets are still references. */
@@ -46,9 +46,9 @@ export interface ChangedRelease extends PlannedRelease {
   /** Whether Helm installs it without the records of an earlier release, so that it deletes nothing. */
   isFresh: boolean;
   isSameChart: boolean;
-  /** Whether Git delivers it, and the state does not show whether it has changed. @default false */
+  /** Whether it comes from Git, and the state does not show whether it has changed. @default false */
   isUnrecorded?: boolean;
-  /** @default the state does not have them */
+  /** The deployed Helm values. @default the state does not have them */
   storedValues?: Values;
   /** Deployed values that contain secrets. */
   storedSecrets: string[];
@@ -107,7 +107,7 @@ interface ChartRecords {
   gitCharts?: Record<string, string>;
   /** Paths of the values that contain secrets. When a program reads its state, secrets look like any other value. */
   secretValues?: Record<string, string[]>;
-  /** `after` of the catalogue's add-ons in the stack file. An edit of it changes no resource. */
+  /** The `after` lists that the stack file gives built-in add-ons. Editing them changes no resource. */
   addonOrder?: Record<string, string[]>;
 }
 
@@ -148,7 +148,10 @@ export function chartRecords(plan: ChartsPlan, deployed: Deployed): ChartRecords
   };
 }
 
-/** Returns by `keyOf` whether a release from Git has the values of the last `up`; undefined if that had no such release. */
+/**
+ * Returns a function that tells, for a `keyOf` key, whether a Helm release from Git still has the version and values of
+ * the last `up`. The function returns undefined if that `up` had no such release.
+ */
 export function gitChartStates(
   plan: ChartsPlan,
   deployed: Deployed,
@@ -184,7 +187,7 @@ export function withSecrets(values: Values, secrets: Readonly<Record<string, str
 }
 
 /**
- * Returns whether the provider will upgrade a release although its chart is unchanged. That includes a release that a
+ * Returns whether Pulumi's Kubernetes provider will upgrade a release whose chart is unchanged, such as one that a
  * user has changed with `helm`: a refresh stores that change in the outputs, and the upgrade reverts it.
  * Source: pulumi-kubernetes v4.32.0, helm_release.go (`Diff`, `Read`).
  */

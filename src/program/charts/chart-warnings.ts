@@ -1,4 +1,4 @@
-/** Warns about versions of charts that Orrery has not tested, and about the values that they lack. */
+/** Warns about chart versions that Orrery has not tested, and about Helm values that those versions don't have. */
 
 import type { AddonPlan, Values } from "../../addons/addon.ts";
 import { archiveFile, archivePath, type Chart } from "../../addons/charts/archive.ts";
@@ -23,8 +23,9 @@ import { archiveOf } from "./render-release.ts";
 import { changedCharts, isSameVersion, type VersionOf } from "./stored-charts.ts";
 
 /**
- * Returns one warning for each untested version, however many add-ons and downstream clusters have it. A version that is
- * deployed needs no action, unless a newer one is tested. Neither does a first installation of a newer patch, which `init` selects.
+ * Returns one warning for each untested version, however many add-ons and downstream clusters have it. Unless a newer
+ * version is tested, there is no warning for a version that is already deployed, or for the first installation of a
+ * newer patch of a tested version, which `orrery init` selects.
  */
 export function untestedWarnings(charts: readonly PlannedChart[], stored?: VersionOf): string[] {
   const isSettled = (each: PlannedChart): boolean =>
@@ -47,8 +48,8 @@ export function untestedWarnings(charts: readonly PlannedChart[], stored?: Versi
 }
 
 /**
- * Returns how to get the tested version. With an upgrade path, only `outdated` knows whether all clusters of the
- * release can take the next step.
+ * Returns how to get the tested version. If the add-on restricts its upgrade steps, the hint names `orrery outdated`,
+ * because only that command knows whether all clusters that share these versions can take the next step.
  */
 function wayToUsual({ addon, source, clusterPath, releasePath, defaults }: PlannedChart): string {
   if (source === "cluster") return `remove ${clusterPath}.version`;
@@ -63,7 +64,10 @@ function isPatchOfTested({ addon, chart: { version }, usual }: PlannedChart): bo
   return earlier.some((each) => entryOf(addon)?.isTested?.(each));
 }
 
-/** Returns warnings about the limits that the add-ons know. `up` refuses a breaking version that is new. */
+/**
+ * Warns about chart versions that don't support the cluster's Kubernetes version, or are known to break something. `up`
+ * refuses to change to such a breaking version.
+ */
 export function limitWarnings(charts: readonly PlannedChart[]): string[] {
   const same = ({ addon, chart, kubernetes }: PlannedChart): string =>
     `${versionGroup(addon)} ${chart.version} ${kubernetes}`;

@@ -1,4 +1,7 @@
-/** Describes what newer defaults change in a deployed cluster other than versions, such as a restart of Cilium's agents. */
+/**
+ * Describes what newer defaults (a numbered set of chart and image versions) change in a deployed cluster besides
+ * versions, such as a restart of Cilium's agents.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../addons/addon.ts";
 import { type DefaultChange, defaultChanges } from "../../model/defaults/changes.ts";

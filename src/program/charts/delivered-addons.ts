@@ -1,4 +1,7 @@
-/** Finds the values and objects of an add-on in a state or in rendered files, with any delivery. Pure functions. */
+/**
+ * Finds the values and objects of an add-on in a Pulumi state or in the files rendered for Git, whether Pulumi, Argo
+ * CD, Flux or Sveltos installs it. Pure functions.
+ */
 import { chartVersionIn, releaseIn } from "../../addons/delivery/release-inputs.ts";
 import type { ClusterSelector } from "../../addons/sveltos-cluster.ts";
 import { valuesInTemplate } from "../../addons/template-values.ts";
@@ -7,7 +10,7 @@ import type { DeployedChart, KubernetesObject } from "../../model/facts.ts";
 
 export type Objects = readonly Partial<KubernetesObject>[];
 
-/** Returns the objects that have the name of an add-on, and the ConfigMap in which an engine gets its values or objects. */
+/** Returns the objects that are named after an add-on, including the ConfigMap with its values or objects. */
 export function objectsOfAddon(
   objects: Objects,
   { addon, cluster }: { addon: string; cluster?: string },
@@ -41,7 +44,7 @@ export function chartIn(
 
 /**
  * Returns the chart with which the objects deliver an add-on to a downstream cluster, if they do.
- * A shared profile only selects some clusters.
+ * A Sveltos profile or ApplicationSet can be shared without selecting this cluster, so its selector is checked first.
  */
 export function downstreamChart(
   objects: Objects,

@@ -48,7 +48,7 @@ function ownValues(config: ClusterConfig, cluster: string | undefined): unknown[
 function lacksPatch(values: unknown, chartVersion: string | undefined, own: readonly unknown[]): boolean | undefined {
   const namesImage = (each: unknown, path: string[]): boolean =>
     ["registry", "repository", "tag"].some((part) => valueAt(each, [...path, part]) !== undefined);
-  // An injector that only the user's values enable has never had a tag.
+  // Ignore an injector that only the user's values enable, because Orrery has never set a tag for it.
   const hasInjector =
     valueAt(values, ["injector", "enabled"]) && !own.some((each) => valueAt(each, ["injector", "enabled"]));
   const paths = [["server", "image"], ...(hasInjector ? [["injector", "agentImage"]] : [])];

@@ -29,8 +29,9 @@ export function earlierVersionsIn(config: ClusterConfig, versionOf: VersionOf, o
 }
 
 /**
- * Gives a new add-on the earlier version that the cluster in `after` still runs, so that production is not ahead of it.
- * @param running the versions of the planned cluster
+ * Gives a new add-on the earlier version that the staging cluster (the setting `after`) still runs, so that production
+ * is not ahead of staging.
+ * @param running the chart versions that the planned cluster runs
  * @returns undefined if the plan already has the right versions
  */
 export async function earlierVersionsOfStaging(
@@ -48,7 +49,7 @@ export async function earlierVersionsOfStaging(
       !versionGroup(addon).some((each) => running({ addon: each, cluster })),
   );
   if (added.length === 0) return undefined;
-  // An installation does not wait for the other cluster, which need not even exist.
+  // Keep the plan if the staging cluster's state is unreadable: an installation doesn't need that cluster to exist.
   const staging = await observe(() => readCluster(after));
   if (!staging.isKnown) return undefined;
   const { earlierVersions } = earlierVersionsIn(config, storedCharts(staging.value), deliveredIn(staging.value)());

@@ -13,11 +13,11 @@ import type { ChartId, ChartsPlan } from "./planned-charts.ts";
 import { versionsIn } from "./stored-charts.ts";
 
 interface Server {
-  /** Of both the add-on and its image. */
+  /** Name of both the add-on and its image. */
   name: "openbao" | "seaweedfs" | "zitadel";
   /** Path of the tag in its chart values. @default the image is in its objects */
   value?: readonly string[];
-  /** The tag without that value, by the version of the chart. */
+  /** The tag that the chart uses if `value` is not set, by chart version. */
   ofChart?: Readonly<Record<string, string>>;
   /** The tag that Orrery gives an older chart instead of the default, by its version. */
   patchOfChart?: Readonly<Record<string, string>>;
@@ -33,13 +33,16 @@ interface ImageStep extends ChartId {
   from: string;
   to: string;
   isUpgrade: boolean;
-  /** Whether the release names the new tag. */
+  /** Whether `imageTags` in `Pulumi.shared.yaml` sets the new tag explicitly. */
   isNamed: boolean;
   /** Path of the tag below `orrery:shared`. */
   releasePath: string;
 }
 
-/** Returns the changes of minor versions, except to a tag in the user's `values`. @param before of a state or of rendered files */
+/**
+ * Returns the images whose minor version changes, unless the new tag comes from the user's `values`.
+ * @param before the objects in the Pulumi state, or in the files rendered for Git
+ */
 export function imageSteps(plan: ChartsPlan, before: Objects): ImageStep[] {
   const own = { name: undefined, facts: plan.facts, addons: plan.addons };
   return [own, ...(plan.managed ?? [])].flatMap(({ name: cluster, facts, addons }) =>
@@ -80,7 +83,7 @@ function serverTagIn(objects: Objects, name: ImageName, cluster: string | undefi
   const id = { addon: name, cluster };
   const { value, ofChart = {} } = servers.find((server) => server.name === name) ?? {};
   if (!value) return tagIn(objectsOfAddon(objects, id, "-objects"), repositoryOf(name));
-  // Empty values are unknown ones.
+  // Skip empty values, because they mean that the real values are unknown.
   const values = objectsOfAddon(objects, id, "-values")
     .map(valuesIn)
     .find((each) => Object.keys(each ?? {}).length > 0);
@@ -95,7 +98,10 @@ function isVersion(tag: unknown): tag is string {
   return typeof tag === "string" && /^v?\d+\.\d+/.test(tag);
 }
 
-/** Refuses the downgrades that no file names, such as after a revert of `defaults`. Returns problems with their file. */
+/**
+ * Refuses downgrades to a tag that `imageTags` doesn't set explicitly, such as after the user has reverted `defaults`.
+ * The problems point to `Pulumi.shared.yaml`.
+ */
 export function imageStepProblems(plan: ChartsPlan, before: Objects): Problem[] {
   const problems = imageSteps(plan, before)
     .filter(({ isUpgrade, isNamed }) => !isUpgrade && !isNamed)

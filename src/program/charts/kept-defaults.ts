@@ -1,4 +1,8 @@
-/** Finds the defaults that a cluster keeps as long as its release names none. */
+/**
+ * Decides which "defaults", a numbered set of chart and image versions, a cluster uses if its release in
+ * `Pulumi.shared.yaml` doesn't set `defaults`. It keeps the set that it was deployed with, so that updating Orrery
+ * doesn't upgrade its add-ons.
+ */
 
 import { type Defaults, newestDefaults, oldestDefaults, storedDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
@@ -11,7 +15,7 @@ import { storedCharts } from "./stored-charts.ts";
 
 /**
  * The defaults and versions that a cluster keeps after an update of Orrery.
- * Without any field, these are the oldest defaults, so a plan that knows no state upgrades nothing.
+ * An empty object means the oldest defaults, so a plan that is made without the Pulumi state upgrades nothing.
  */
 export type KeptDefaults = Pick<ClusterFacts, "defaults" | "earlierVersions">;
 
@@ -29,7 +33,10 @@ function recordedIn({ orreryDefaults = oldestDefaults }: Outputs): Defaults {
   return storedDefaults(orreryDefaults);
 }
 
-/** Returns the defaults that a site began with. @param shared the outputs of that stack; none before its first `up` */
+/**
+ * Returns the defaults that the site was first deployed with, or the newest for a new site.
+ * @param shared the outputs of the stack `shared`; empty before its first `up`
+ */
 export function siteDefaults(shared: Outputs = {}): Defaults {
   return shared.releases === undefined ? newestDefaults : recordedIn(shared);
 }
@@ -39,14 +46,15 @@ export function needsState({ defaults = oldestDefaults }: Pick<ClusterFacts["rel
   return defaults === oldestDefaults;
 }
 
-/** Returns the defaults that a cluster has recorded; undefined before its first successful `up`. */
+/** Returns the defaults in a cluster's stack outputs; undefined before its first successful `up`. */
 export function deployedDefaults({ outputs }: Deployed): Defaults | undefined {
   return outputs && recordedIn(outputs());
 }
 
 /**
- * Returns the defaults of a cluster before its first successful `up`: the newest, until that has begun with the add-ons.
- * @param ofSite those of a first `up` that has recorded no others
+ * Returns the defaults of a cluster that has had no successful `up`. It gets the newest, unless a failed `up` has
+ * already reached the add-ons. It then keeps the defaults of that attempt.
+ * @param ofSite the site's defaults, which apply if that attempt has stored no others
  */
 export function initialDefaults(deployed: Deployed, ofSite: Defaults): Defaults {
   const hasBegun = deployed.resources?.().some(({ type }) => type === types.platformAddons);
@@ -55,7 +63,7 @@ export function initialDefaults(deployed: Deployed, ofSite: Defaults): Defaults 
 
 /**
  * Returns the defaults that a cluster was deployed with, so that its plan keeps them.
- * @param ofSite for a cluster whose state is unknown
+ * @param ofSite the site's defaults, which a cluster gets if its state is unknown
  */
 export function keptDefaults(
   config: ClusterConfig | undefined,
@@ -64,7 +72,7 @@ export function keptDefaults(
 ): KeptDefaults {
   const defaults = deployed ? (deployedDefaults(deployed) ?? initialDefaults(deployed, ofSite)) : ofSite;
   const isOldest = defaults === oldestDefaults;
-  // The release of a downstream cluster can have older defaults than its management cluster.
+  // Only the oldest defaults keep versions of Orrery 1.3. A downstream cluster can have them even if this one doesn't.
   const canKeep = config && deployed && (isOldest || config.downstream);
   return {
     ...(isOldest ? {} : { defaults }),

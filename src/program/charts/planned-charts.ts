@@ -1,4 +1,7 @@
-/** Lists the charts of a cluster and of its managed clusters, with the origin of each version. Pure functions. */
+/**
+ * Lists the charts of a cluster and of the downstream clusters that it manages, with the origin of each version. Pure
+ * functions.
+ */
 
 import type {
   Addon,
@@ -47,9 +50,9 @@ export interface PlannedChart extends ChartId {
   values: Values;
   releaseName: string;
   source: SelectedVersion["source"];
-  /** The defaults of the chart's cluster. */
+  /** The numbered set of chart and image versions that the chart's cluster uses. */
   defaults: Defaults;
-  /** Whether another release can select another version. */
+  /** Whether the version depends on the cluster's release in `Pulumi.shared.yaml`. */
   followsRelease: boolean;
   /** Whether Orrery or the add-on's file has not been tested with the version. */
   isUntested: boolean;
@@ -57,7 +60,10 @@ export interface PlannedChart extends ChartId {
   usual: string;
   /** The version in the newest defaults. */
   newest: string;
-  /** Path of its `chart` below `orrery:cluster`. Absent for helpers and providers, which only a release can change. */
+  /**
+   * Path of its `chart` below `orrery:cluster`. Absent for helper charts and Cluster API providers, whose versions can
+   * only be set in `Pulumi.shared.yaml`.
+   */
   clusterPath?: string;
   /** Path of its version below `orrery:shared`. */
   releasePath: string;
@@ -120,7 +126,7 @@ export function writtenVersions(
   return undefined;
 }
 
-/** Omits charts from the site's folders, which only have one version. */
+/** Returns the planned charts, except local ones from the site's folders, which have no versions to choose from. */
 export function plannedCharts({ facts, config, addons, managed = [] }: ChartsPlan): PlannedChart[] {
   const own = { facts, configured: config.addons };
   return [

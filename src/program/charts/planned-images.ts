@@ -19,7 +19,7 @@ export interface PlannedImage {
   facts: ClusterFacts;
 }
 
-/** Omits an image that the stack file replaces in `values`. */
+/** Returns the planned images, except those that the stack file replaces in an add-on's `values`. */
 export function plannedImages({ facts, addons, managed = [] }: ChartsPlan): PlannedImage[] {
   const ofManaged = managed.flatMap((each) =>
     imagesIn(each.facts, each.addons).map((image) => ({ ...image, cluster: each.name })),

@@ -1,4 +1,4 @@
-/** Versions of the Cluster API providers up to Orrery 1.3, when they were fixed and had no output. */
+/** Versions of the Cluster API providers up to Orrery 1.3, which hard-coded them and had no stack output for them. */
 export const earlierProviders: Readonly<Record<string, string>> = {
   "cluster-api": "v1.12.10",
   "cluster-api-bootstrap-talos": "v0.6.12",

@@ -18,7 +18,7 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { type HelmOutput, renderTemplate, renderUpgrade } from "../../operations/charts/helm.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
 
-/** Folder for charts that only Argo CD, Flux or Sveltos installs, which `vendor` does not need. */
+/** Cache for charts that only Argo CD, Flux or Sveltos installs, and that `orrery vendor` therefore doesn't keep. */
 const cacheFolder = ".orrery/charts";
 
 const lookupDoubt = "the template looks up objects, which this run can create";
@@ -50,7 +50,7 @@ export interface RenderTarget {
   helm: string;
   archive: string;
   isUpgrade: boolean;
-  /** @default the cluster does not exist, or does not answer */
+  /** Access to the cluster. @default the cluster does not exist, or does not answer */
   cluster?: { kubeconfig: KubeconfigText; apis: () => Promise<string[]> };
 }
 
@@ -64,7 +64,7 @@ interface Rendering {
   doubt?: string;
   /** Whether the error only depends on what the cluster has answered to `lookup`. @default false */
   isAnswered?: boolean;
-  /** Kinds of an upgrade that the cluster lacks now, as `group/version/Kind`. @default none is known */
+  /** Kinds that the upgrade needs but the cluster lacks, as `group/version/Kind`. @default none is known */
   missingKinds?: string[];
   /** Renders the chart in the same way with other values. */
   again: (values: Values) => Promise<HelmOutput>;
@@ -102,7 +102,7 @@ export async function renderRelease(
   const inexact = isInexact ? "the chart reads its revision or objects of the cluster" : undefined;
   const doubt = output.error ? doubtOf(output.error, release, templates, target) : inexact;
   const hasLookedUp = kubeconfig !== undefined && !output.error?.includes("error calling lookup");
-  // `helm template` always renders the first revision.
+  // `helm template` always renders revision 1, so an error that depends on the revision may not occur in an upgrade.
   const readsRevision = isUpgrade && dependenciesOf(output.error ?? "", templates).onRevision;
   return {
     output,
@@ -135,7 +135,7 @@ function doubtOf(
   if (/cluster unreachable|failing loading "http|dial tcp/.test(error)) return "a server does not answer";
   const { onObjects, onApis } = dependenciesOf(error, templates);
   if (onObjects && !application) return lookupDoubt;
-  // Only the catalogue lists the APIs that an add-on installs.
+  // Only built-in add-ons declare the APIs that they install, so any other add-on may bring the missing API.
   const hasUnknownApis = !cluster || neighbors.some((each) => each.name !== name && !entryOf(each.name));
   return onApis && hasUnknownApis ? "the template asks for APIs, which this run can install" : undefined;
 }

@@ -18,7 +18,10 @@ import type { ChartId } from "./planned-charts.ts";
 
 interface RunningChart {
   version: string;
-  /** Whether Helm has finished its installation. Undefined if only an engine requests it: Argo CD keeps no records of Helm. */
+  /**
+   * Whether Helm has finished installing it. Undefined if the version comes from an object that requests the chart,
+   * such as an Application of Argo CD, which creates no Helm release.
+   */
   isDeployed?: boolean;
 }
 
@@ -42,7 +45,7 @@ export type ChartsByCluster = ReadonlyMap<string | undefined, Observation<Runnin
 
 const timeoutSeconds = 30;
 
-/** Asks each cluster that has one of the charts. @param name of the stack's cluster */
+/** Reads the running charts of each cluster that has one of `charts`. @param name of the stack's own cluster */
 export async function observeCharts(
   name: string,
   deployed: Deployed,
@@ -68,7 +71,10 @@ export function valueDigests(objects: readonly object[]): (chart: ChartId) => un
   };
 }
 
-/** Returns whether the values or the delivery of a Helm release in the state can change. A reference to a secret can. */
+/**
+ * Returns whether this run may change the values of a Helm release in the state, or hand it to Argo CD or Flux. Values
+ * that refer to a secret count as changed.
+ */
 export function isReconfigured(
   { name, values, delivery }: { name: string; values: object; delivery: string },
   { chartOf }: Deployed,

@@ -4,7 +4,10 @@ import { featureParts } from "../../features.ts";
 import type { ReleasedVersions } from "../../model/defaults/defaults.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 
-/** Samples of a feature's objects, for the lab, and for the tools that check and document the catalogue. No run uses it. */
+/**
+ * Sample objects of an optional feature of Orrery, for the lab and for the tools that check and document the built-in
+ * add-ons. Deployments don't use them.
+ */
 export interface Samples {
   /** Returns the manifests with which it delivers an add-on. */
   manifests?(facts: ClusterFacts, addon: AddonPlan): string[];
@@ -14,7 +17,7 @@ export interface Samples {
   withImages?(plan: ClusterPlan): { entry: string; objects: unknown };
   /** Returns its rules for Prometheus, with the default schedules. */
   alerts?(): Values[];
-  /** Versions that new defaults store, other than those of charts and images. */
+  /** Versions to store in a new set of defaults (Orrery's numbered default versions), besides charts and images. */
   versions?: Omit<ReleasedVersions, "charts" | "images">;
   /** Returns the resource pools that the lab must have on Proxmox VE before the first `up`. */
   resourcePools?(cluster: ClusterConfig, shared: SharedConfig): string[];

@@ -1,4 +1,7 @@
-/** Delays the new version of a chart until the cluster in `after` has run it for some time. */
+/**
+ * Delays a chart's new version until the staging cluster (the setting `after`) has run it for the time in `soak`.
+ * "Release" here means the cluster's entry in `releases` of `Pulumi.shared.yaml`, not a Helm release.
+ */
 
 import { isByPulumi } from "../../addons/delivery/delivery.ts";
 import { releaseKeys } from "../../addons/versions/named-version.ts";
@@ -27,7 +30,7 @@ import {
 } from "./stored-charts.ts";
 
 export interface StagedCharts {
-  /** @default none is held */
+  /** The versions that waiting charts keep, by `chartKey`. @default no chart waits */
   heldCharts?: Record<string, string>;
   warnings: Warning[];
 }
@@ -45,13 +48,15 @@ export function stagedChanges(
   return changedCharts(plannedCharts(plan), before).filter(
     ({ addon, cluster, chart, source, followsRelease, releaseName }) => {
       if (source === "cluster") return false;
-      // An interrupted change continues.
+      // Don't hold back a version that an interrupted run has already deployed for a chart of the same group.
       if (versionGroup(addon).some((each) => isSameVersion(stored({ addon: each, cluster }), chart.version)))
         return false;
       if (!followsRelease) return true;
-      // An interrupted upgrade does not wait for the release, whose `charts` can have changed since.
+      // While an interrupted upgrade is resumed, only the versions in the release's `charts` wait, because they can
+      // have been edited since it began.
       if (deployed.upgradingTo && (source !== "release" || releaseKeys.has(addon))) return false;
-      // The network of a downstream cluster changes with its machines.
+      // A downstream cluster's network plugin changes with its machines, so it doesn't wait here. Neither do the charts
+      // of a downstream cluster that has another release.
       return cluster === undefined || (releaseName === plan.facts.releaseName && !releaseKeys.has(addon));
     },
   );
@@ -85,7 +90,10 @@ function chartWaits(
   };
 }
 
-/** Describes the changes that obey `after`, from the states alone. Those without a reason are due. */
+/**
+ * Describes the chart changes that depend on the staging cluster, from the two Pulumi states alone. A change without a
+ * `reason` no longer has to wait.
+ */
 export function waitingCharts(
   plan: ChartsPlan,
   deployed: Deployed,
@@ -148,7 +156,7 @@ async function liveCauses(
   if (!running.isKnown) return () => `the charts of cluster ${after} cannot be read: ${running.reason}`;
   const stored = storedCharts(predecessor);
   const causeOf = (addon: string, version: string): string | undefined => {
-    // The version can have run in one of its downstream clusters instead.
+    // Skip the check if the staging cluster has only run this version in one of its downstream clusters.
     if (!isSameVersion(stored({ addon }), version)) return undefined;
     const found = running.value(addon, predecessor.namespaceOf?.(addon));
     if (!found)

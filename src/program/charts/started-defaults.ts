@@ -1,4 +1,7 @@
-/** Keeps new defaults and images once their rollout has begun, even if the release then has to wait again. */
+/**
+ * Keeps new `defaults` (a numbered set of chart and image versions) and `imageTags` once their rollout has begun, even
+ * if the cluster then has to wait for its staging cluster again.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { withoutUndefined } from "../../addons/merge.ts";
 import { type Defaults, oldestDefaults } from "../../config/defaults.ts";
@@ -10,8 +13,9 @@ import { types } from "../../model/resource-types.ts";
 type StartedDefaults = Pick<Release, "defaults" | "imageTags">;
 
 /**
- * Returns what this `up` begins to deploy. The output `release` only has it after a successful one.
- * @param ofSite the defaults that a first `up` does not need to record
+ * Returns the `defaults` and `imageTags` that this `up` begins to deploy, if they are new. They are stored separately,
+ * because the stack output `release` only gets them after a successful `up`.
+ * @param ofSite the site's defaults, which a first `up` does not need to store
  */
 export function startedDefaults(
   facts: DefaultsFacts,
@@ -29,7 +33,10 @@ export function startedIn({ resources }: Deployed): StartedDefaults {
   return platform?.outputs.startedDefaults ?? {};
 }
 
-/** Returns the release that a cluster keeps, with what it has begun to deploy, unless the next release reverts that. */
+/**
+ * Adds the `defaults` and `imageTags` whose rollout has begun to the release that a waiting cluster keeps, unless the
+ * `next` release goes back to the current ones.
+ */
 export function withStarted<T extends StartedDefaults>(current: T, started: StartedDefaults, next: Release): T {
   const tags = Object.entries(next.imageTags ?? {}).flatMap(([name, tag]) => {
     const [before, begun] = [current, started].map(({ imageTags }) => Object(imageTags)[name]);

@@ -47,7 +47,10 @@ export function finishedCharts({ outputs }: Deployed): VersionOf {
   return (chart) => addons.find(({ name }) => name === chartKey(chart))?.version || providers.get(chartKey(chart));
 }
 
-/** Returns the versions in the resources. Add-ons that only Git manages have none, so the outputs count for them. */
+/**
+ * Returns the chart versions in the state's resources. Add-ons that only Git manages have no such resource, so their
+ * versions come from the stack outputs.
+ */
 export function storedCharts(deployed: Deployed): VersionOf {
   const [own, downstream] = [types.platformAddons, types.downstreamClusters].map((component) =>
     versionsIn(
@@ -59,8 +62,9 @@ export function storedCharts(deployed: Deployed): VersionOf {
 }
 
 /**
- * Returns versions for the charts that only the next release names, while a cluster keeps its current one. An own add-on
- * would have none, and a new add-on would get that of the catalogue, from which it may be unable to go back.
+ * Returns versions for the charts that only the `next` release in `Pulumi.shared.yaml` pins, while a cluster still
+ * waits on the `current` one. Otherwise, a user-defined add-on would have no version, and a new built-in add-on would
+ * get its default version, from which it may be unable to downgrade.
  */
 export function newlyNamedCharts(
   current: Release,
@@ -99,7 +103,7 @@ export function chartChanges(
   const entries = charts.flatMap((each): [string, ChartChange][] => {
     const [key, { version }] = [chartKey(each), each.chart];
     const last = recorded.get(key);
-    // A failed `up` only changes the resource, and one with a target can only change the outputs.
+    // Check all three sources: a failed `up` only updates the resource, and `up --target` may only update the outputs.
     const from = [stored(each), finished(each), last?.version].find((other) => other && !isSameVersion(other, version));
     const isNew = each.cluster === undefined && finished(each) === undefined;
     if (from || isNew) return [[key, { ...(from ? { from } : {}), version, since: now }]];

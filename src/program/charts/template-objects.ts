@@ -3,14 +3,17 @@ import type { Objects } from "./delivered-addons.ts";
 
 const standIn = "stand-in-of-the-cluster-name";
 
-/** Expressions that differ between clusters, as Sveltos and Argo CD have them. */
+/** Template expressions of Sveltos and Argo CD whose values differ between clusters. */
 const nameExpression = /\{\{ (\$name|\.Values\.name) \}\}/g;
 const otherExpression = /\{\{ (?:\$\w+|\.Values\.\w+|index [$.][^}]+) \}\}/g;
 
 /** The objects of each template as JSON. Most clusters have the same templates. */
 const parsed = new Map<string, string>();
 
-/** Returns the objects that the templates in some ConfigMaps give a cluster. Of its facts, only the name is filled in. */
+/**
+ * Returns the objects that the templates in some ConfigMaps produce for a cluster. Only the cluster's name is filled
+ * in; other expressions become "unknown".
+ */
 export function objectsInTemplates(configMaps: Objects, cluster: string): Objects {
   const texts = configMaps.flatMap(({ data }) => Object.values(data ?? {})).filter((each) => typeof each === "string");
   return texts.flatMap((text) => {

@@ -34,7 +34,7 @@ export async function plainArguments(name: string, args: object): Promise<unknow
       void problems.push({ file: argumentsPlace, path: pathOf(path), ...problem });
     if (pulumi.Resource.isInstance(value)) return refuse({ message: "is a resource", hint: "pass one of its outputs" });
     if (pulumi.Output.isInstance(value)) {
-      // The list tells a value that is undefined from one that is unknown.
+      // Wrap the value in a list, to tell a value that is undefined from one that is unknown.
       const known = await knownValue(value.apply((content) => [content]));
       if (await pulumi.isSecret(value)) return refuse(secret);
       return known ? copy(known[0], path) : refuse(unknownArgument);

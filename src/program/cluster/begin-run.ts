@@ -18,7 +18,7 @@ import { vnetUsersProblem } from "./vnet-users.ts";
 
 /**
  * Reads the state of a cluster, and sets up its guards.
- * @returns also the stack files, in which the cluster has the protection of this run
+ * @returns the run, its guard, and the stack files with `protect` set to whether this run protects the cluster
  * @throws pulumi.RunError if the run must not begin
  */
 export async function beginClusterRun(

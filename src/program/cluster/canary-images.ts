@@ -9,7 +9,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 import { imageArgs } from "./component-args.ts";
 import type { Placement } from "./placement.ts";
 
-/** Creates the installers that the canaries get from the new release; undefined without canaries. */
+/** Creates the Talos installer images for the canaries, the nodes that are upgraded first; undefined without any. */
 export function canaryImages(
   plan: CheckedPlan,
   available: SharedFacts,
@@ -18,7 +18,8 @@ export function canaryImages(
   if (!plan.canaries) return undefined;
   const { nodes, release, facts } = plan.canaries;
   const { published } = planImage(release, plan.shared.proxmox);
-  // While the cluster waits for another one, the stack `shared` can already have a later release.
+  // While the cluster waits for its staging cluster, the stack `shared` can already publish a later release. So also
+  // look for the installer's digest among those that the canaries already have.
   const pinned = [
     available.images[facts.releaseName]?.installer ?? "",
     ...Object.values(plan.deployed.canaries?.installers ?? {}),

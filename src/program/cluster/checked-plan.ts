@@ -10,13 +10,18 @@ import type { ClusterRun } from "./run.ts";
 /** Everything that the components are built from. */
 export interface CheckedPlan extends ClusterPlan, ClusterRun {
   deployed: Located;
-  /** Whether only the guards of a destroy have run. In other modes, a refused version then blocks every change. */
+  /**
+   * Whether only the checks for a destroy have run. Outside a destroy, this means that a version was refused, which
+   * blocks every change.
+   */
   destroying: boolean;
   /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
   published: SharedFacts;
   canaries?: PlannedCanaries;
   releases?: ReadonlyMap<string, ReleaseOptions>;
-  /** Whether the upgrade is paused although the new release changes nothing on the canaries. @default false */
+  /**
+   * Whether the upgrade is paused although it changes nothing on the canaries, the nodes that go first. @default false
+   */
   isReleasePaused?: true;
   /** The check that needs the result of `compose`; undefined if all checks have passed. */
   checkComposed: ComposedCheck | undefined;

@@ -30,7 +30,7 @@ export function imageArgs(plan: CheckedPlan): TalosImageArgs {
     published: published.images[facts.releaseName],
     metal: machinesIn(facts, "metal"),
     vms: machinesIn(facts, "vm"),
-    // Tests with mocks get no image records, because those would download missing digests.
+    // Tests with mocks get no `ImageRecords`, because it would look up missing image digests over the network.
     records: isMocked()
       ? undefined
       : new ImageRecords(folder, {

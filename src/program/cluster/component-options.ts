@@ -60,7 +60,7 @@ export function withOwnOptions(
 
 /** Returns a warning for each provider that the component cannot use. */
 export function unusedProviders(kind: ComponentKind, own: ComposedOptions): string[] {
-  // The result has them by package.
+  // `mergeOptions` returns the providers keyed by package name.
   const packages = Object.keys(pulumi.mergeOptions({ providers: providersIn(own) }, {}).providers ?? {});
   const ownKubernetes =
     "PlatformAddons does not use the provider for kubernetes in its options, because it creates one from the cluster's kubeconfig";

@@ -44,7 +44,7 @@ interface Context {
 
 /** Gives each of the four components its arguments, its place in the state, and its order among the others. */
 export class ComponentWiring implements Wiring {
-  /** Set once the image exists, if an upgrade pauses at canaries. */
+  /** The nodes that are upgraded first, if the upgrade pauses after them. Set once the image exists. */
   canaries: TalosClusterArgs["canaries"];
 
   private readonly context: Context;
@@ -65,7 +65,7 @@ export class ComponentWiring implements Wiring {
     this.beforeImage = dependsOn;
     const optionsOf: Placement = (type, name) => ({ ...place(type, name), dependsOn: asDependsOn(dependsOn) });
     const created = (): void => {
-      // The aliases name the cluster's own image.
+      // Drop the user's aliases for the canaries' image, because they refer to the cluster's main image.
       const common = { ...own, aliases: undefined };
       this.canaries = canaryImages(plan, available, (type, name) => withOwnOptions(common, optionsOf(type, name)));
     };

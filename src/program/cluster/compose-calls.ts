@@ -50,7 +50,7 @@ export class ComposeCalls {
     const own = checkedOptions(kind, opts);
     if (own.protect) this.plan.protection.addComponent(kind);
     const dependsOn = this.own.entriesOf(kind, own);
-    // The guards need the installers before they let the network change.
+    // The network waits for the checks, which need the image's installers. An image that waits for it would deadlock.
     if (kind === "TalosImage" && this.made.Network && dependsOn.length > 0)
       throw composeError(
         "must create TalosImage before Network to give it dependsOn, because the network waits for it",
@@ -105,8 +105,8 @@ export class ComposeCalls {
   }
 
   /**
-   * Only the user's own children inherit `protect`. The deletion guard protects the others, because no node or add-on
-   * could be removed if Pulumi did.
+   * Passes `protect` on to the user's own children of a component only. Pulumi's `protect` on Orrery's resources would
+   * block removing any node or add-on, so a delete hook (the deletion guard) refuses a destroy instead.
    */
   private protectOwnChildren(kind: ComponentKind): pulumi.ResourceTransformation {
     return ({ props, opts }) =>

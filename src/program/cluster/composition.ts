@@ -44,7 +44,7 @@ export async function composeCluster(
     const components = calls.end();
     await checkProviders?.();
     if (plan.checkComposed) await plan.checkComposed(calls.own.hasResources);
-    // The run before a restore of etcd excludes all that needs Kubernetes.
+    // Skip the optional features in the run that precedes a restore of etcd, because Kubernetes is down then.
     for (const feature of awaitsEtcd(plan.mode) ? [] : runSteps()) {
       const create = feature.component?.(plan, components, place);
       objects.isInComponent = true;

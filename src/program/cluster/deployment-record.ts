@@ -1,4 +1,7 @@
-/** Refuses an older copy of a cluster's state, and records each deployment in the state and in the cluster. */
+/**
+ * Refuses an outdated copy of a cluster's Pulumi state. To detect one, each deployment raises a counter, the serial, in
+ * both the state and the cluster.
+ */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../model/facts.ts";
@@ -20,7 +23,7 @@ import type { State } from "../../operations/hooks/read-state.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { StateSerial } from "../state-serial.ts";
 
-/** Previews often run without access to the cluster. */
+/** A preview only waits briefly for the cluster's serial, because previews often run without access to the cluster. */
 const previewSeconds = 4;
 
 /**
@@ -49,7 +52,7 @@ export class DeploymentRecord {
     this.isPassive = isPassive;
   }
 
-  /** Refuses an older copy of the state. A destroy and a refresh record nothing afterwards. */
+  /** Refuses an older copy of the state. For a destroy or a refresh, it also keeps the run from raising the serial. */
   async check(deployed: Deployed, isDestroy: boolean): Promise<Finding[]> {
     this.isConfirmed = !deployed.talosconfig;
     const asks = !this.isConfirmed && !this.isPassive;
@@ -84,7 +87,7 @@ export class DeploymentRecord {
    */
   async retry(kubeconfig: pulumi.Output<KubeconfigText>): Promise<void> {
     if (this.isPreview || this.isPassive || this.isRecorded) return;
-    // The engine reports a failed resource.
+    // Ignore a failed kubeconfig here, because Pulumi already reports the failed resource.
     const current = await knownValue(pulumi.recover(kubeconfig, () => ""));
     this.access = { ...this.access, kubeconfig: current || this.access.kubeconfig };
     await this.record();
@@ -105,7 +108,7 @@ export class DeploymentRecord {
     if (!serial || this.isPreview) return;
     if (this.isPassive) return serial.keep();
     if (!access.kubeconfig && !access.cluster) return this.isConfirmed ? serial.raise() : undefined;
-    // The guards take a while, in which another copy can have been deployed.
+    // Compare again, because another copy of the state can have been deployed while the checks ran.
     if (!this.confirm(await readLastDeployment(access))) return;
     await serial.raise();
     this.isRecorded = (await recordSerial(access, await serial.stored())).isKnown;

@@ -10,7 +10,7 @@ import { existingNamespaces } from "../guards/owners/findings.ts";
 import { ownershipQuestion } from "../guards/owners/ownership.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
-/** Marks the add-ons whose namespace existed before them. The state keeps the answer for later runs. */
+/** Marks the add-ons whose namespace existed before them, so that Orrery doesn't own it. The state remembers this. */
 export async function withKeptNamespaces(plan: ClusterPlan, deployed: Deployed, kind: RunKind): Promise<ClusterPlan> {
   const stored = new Set(deployed.urns.map(nameOf));
   const found = kind === "up" && deployed.isBootstrapped ? await foundNamespaces(plan, deployed) : [];
@@ -27,6 +27,7 @@ async function foundNamespaces(plan: ClusterPlan, deployed: Deployed): Promise<s
   if (!question.footprints.some(({ namespace }) => namespace)) return [];
   const read = inventoryOf(clusterInState(deployed, plan.facts.name), 30);
   const found = await observe(() => existingNamespaces(read, question));
-  // The check of takeovers asks again, and refuses an existing namespace that the plan does not keep.
+  // A failed request is safe to ignore: the ownership check asks again, and refuses an existing namespace that isn't
+  // marked as kept.
   return found.isKnown ? found.value : [];
 }

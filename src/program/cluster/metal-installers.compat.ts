@@ -2,8 +2,8 @@ import { installedMachine, planMetalInstallers } from "../../../components/talos
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 
 /**
- * Returns the installers of bare-metal nodes in the state. Older states do not contain them: those of existing nodes
- * had no digest.
+ * Returns the Talos installer images of the deployed bare-metal nodes. Older states don't store them, so they are
+ * planned again, without a digest, as those nodes got them.
  */
 export function metalInstallersIn({ release, nodes }: Deployed, facts: ClusterFacts): string[] {
   if (release?.since === undefined) return [];

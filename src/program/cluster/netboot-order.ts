@@ -9,7 +9,10 @@ interface NetbootOrder {
   resolve(platform: PlatformAddons): void;
 }
 
-/** Makes new workers wait for the cluster's own Tinkerbell, which boots them. The provider only waits ten minutes. */
+/**
+ * Makes new workers wait for the cluster's own Tinkerbell, which boots them over the network. Pulumi's Talos provider
+ * only waits ten minutes for a node, so it must not start earlier.
+ */
 export function netbootOrder(stack: string, { facts, deployed }: CheckedPlan): NetbootOrder {
   const nodes = facts.nodes
     .filter(({ name, metal }) => metal?.netboot === stack && deployed.nodes.get(name)?.address === undefined)

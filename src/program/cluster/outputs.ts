@@ -32,7 +32,7 @@ export function outputsOfRun(plan: CheckedPlan, composed: Composed): Outputs {
   const outputs = clusterOutputs(plan, composed);
   const { state } = plan.apiContext;
   if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
-  // The outputs of the stack are those of the user's program.
+  // With a `Cluster` in the user's program, that program decides the stack outputs, so report ours to the command.
   if (plan.own) sendReport({ kind: "cluster-view", view: viewOf(outputs) });
   const nodeChanges = outputsAfterNodes(plan, composed).then(async (late) => {
     await plan.deployment?.end(composed.talos.kubeconfig);
@@ -98,8 +98,8 @@ export function keepsNodes({ destroying, mode }: CheckedPlan): boolean {
 }
 
 /**
- * Waits until the engine has changed the nodes, restores absent ones, and returns the remaining outputs. Only a preview
- * has absent and pending nodes.
+ * Waits until Pulumi has changed the nodes, restores absent ones, and returns the remaining outputs. The outputs
+ * `absentNodes` and `pendingNodes` only appear in a preview.
  */
 async function outputsAfterNodes(
   plan: CheckedPlan,
@@ -115,7 +115,7 @@ async function outputsAfterNodes(
   const upgradeTimes =
     keepsRelease && !savesPlan() ? lifecycle.hooks.upgradeTimes : afterUp(lifecycle.hooks.upgradeTimes);
   const isCurrent = keepsRelease || pulumi.runtime.isDryRun();
-  // `up` would violate a saved plan with these outputs.
+  // Omit these outputs when Pulumi saves a plan, because `up` would then differ from that plan.
   const repaired = savesPlan() ? {} : { absentNodes, pendingNodes: lifecycle.pendingNodes };
   // The run that removes a node upgrades no other node.
   const isUpgraded = isCurrent || (!isLeaving && (await lifecycle.hooks.isUpgraded()) && (await platform.hasCilium()));

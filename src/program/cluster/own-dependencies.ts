@@ -59,9 +59,9 @@ export class OwnDependencies {
   }
 
   /**
-   * An import, a destroy and the run that empties a node skip the user's new resources. The engine would fail or skip
-   * all that depends on them. Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go
-   * (`skippedCreates`).
+   * Removes the user's new resources in runs that don't create them: an import, a destroy, and the first run of a
+   * node's replacement. Pulumi would fail or skip everything that depends on them.
+   * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`skippedCreates`).
    */
   withoutSkipped(entries: OwnDependency[]): OwnDependency[] {
     if (this.plan.mode.kind === "import") return [];

@@ -1,4 +1,7 @@
-/** Previews releases that `Pulumi.shared.yaml` has, but that the stack `shared` has not published yet. */
+/**
+ * Previews the releases (named sets of versions) that `Pulumi.shared.yaml` has, but that the stack `shared` has not
+ * published in its outputs yet.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
@@ -35,7 +38,7 @@ export function outputsAfterShared(outputs: SharedFacts, shared: SharedConfig): 
   };
 }
 
-/** Returns whether a preview of plain Pulumi plans with the edited releases, and says so. */
+/** Returns whether a preview under the Pulumi CLI plans with the unpublished releases, and warns if it does. */
 export function reviewsPendingReleases(stack: string, { shared, clusters }: StackFiles, outputs: SharedFacts): boolean {
   const config = clusters[stack];
   if (!config || !pulumi.runtime.isDryRun() || savesPlan()) return false;
@@ -83,7 +86,7 @@ function effectsOf(plan: ClusterPlan, deployed: Deployed): string[] {
     return isSame ? [] : node.name;
   });
   const delay = delayOf(config, config.release);
-  // The state does not say which nodes an unfinished upgrade has reached.
+  // The state doesn't say which nodes an unfinished upgrade has reached, so the message then names no nodes.
   const isKnown = !deployed.upgradingTo && deployed.release?.published;
   const nodes = isKnown ? joinTruncated(rebooted, 10) : "each node that runs another Talos image";
   return [
@@ -95,7 +98,7 @@ function effectsOf(plan: ClusterPlan, deployed: Deployed): string[] {
   ];
 }
 
-/** An upgrade of a managed cluster replaces its machines. */
+/** Describes the downstream clusters that get new machines, because an upgrade replaces their machines. */
 function replacedMachines(plan: ClusterPlan, deployed: Deployed): string[] {
   const systems = featureChecks().flatMap((feature) => feature.systems?.(plan) ?? []);
   return systems.flatMap(([name, next]) => {

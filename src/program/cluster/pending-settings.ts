@@ -15,7 +15,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
  */
 export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): Promise<void> {
   if (pulumi.runtime.isDryRun() || isMocked() || plan.caller.reportsRemaining) return;
-  // An `up --target` can skip the secrets.
+  // `up --target` can skip the resource with the Talos secrets, so the talosconfig may be unknown.
   const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
   const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };
   // The state is from before this run, so a node that it has changed matches the planned configuration instead.
@@ -27,7 +27,7 @@ export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): P
     state: plan.deployed,
     configurationOf,
   });
-  // `settle` also reports a cluster that doesn't answer, or doesn't exist yet.
+  // Don't warn about a cluster that doesn't answer or doesn't exist yet, because `settle` reports that.
   if (isSilent(remaining, cluster.nodes.length)) return;
   for (const each of remaining) hookLog("warn")(describeRemaining(each));
 }

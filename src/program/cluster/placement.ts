@@ -24,7 +24,7 @@ export async function placementOf(
 ): Promise<Placement> {
   const { own, deployed, providers, mode } = run;
   const emptiedNode = emptiedNodeOf(mode);
-  // An import writes URNs without a parent.
+  // An import writes URNs without a parent, so its components get none.
   const parent = mode.kind === "import" ? undefined : own?.component;
   const parents = parent ? chainOf(await whenKnown(parent.urn)) : [];
   const earlierUrns = (type: string, name: string) =>
@@ -42,7 +42,7 @@ export async function placementOf(
   }
   run.signal?.throwIfAborted();
   return (type, name = cluster) => {
-    // Guards add transformations between the components.
+    // Repeat this for each component, because the guards register further transformations in between.
     if (parent) inheritLateTransformations(parent);
     return {
       parent,
@@ -50,7 +50,8 @@ export async function placementOf(
       aliases: earlierUrns(type, name),
       // Images aren't held back, because the guards read the machine configurations, which need the installers.
       ...(type === types.talosImage ? {} : { transformations: [hold] }),
-      // The deletion guard protects the cluster. If every resource were protected, no node or add-on could be removed.
+      // Don't inherit `protect`, which would block removing any node or add-on. A delete hook refuses a destroy
+      // instead.
       ...(own?.protect ? { protect: false } : {}),
     };
   };

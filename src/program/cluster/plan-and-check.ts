@@ -53,7 +53,7 @@ export async function checkedPlan(
   // Read where the machines are, and which versions they run.
   const { available, owned, reference } = inputs;
   const { mode, caller } = run;
-  // An import expects VMs that the state does not have.
+  // An import ignores the guests on the hosts, because its own VMs aren't in the state yet and would be conflicts.
   const guests = mode.kind === "import" ? [] : inputs.guests;
   const located = await withLocatedMachines(inputs.deployed, stack, files);
   run.leftovers.nodes = located.nodes;
@@ -64,7 +64,8 @@ export async function checkedPlan(
   const target: Target =
     mode.kind === "destroy" ? { kind: "destroy" } : await targetOf(stack, files, found, run, isPreview);
   const { kind, pause, confirmed } = target;
-  // `held` is set while the cluster keeps its deployed release, because it waits for a staging cluster or for canaries.
+  // `held` is set while the cluster keeps its deployed versions, because it waits for a staging cluster, or because the
+  // upgrade pauses after the canaries (the nodes that are upgraded first).
   const { held, canaries } = pause ?? {};
   const published = held?.published ?? available;
 
@@ -107,7 +108,7 @@ async function planFor(
 ): Promise<ClusterPlan> {
   const { available, published, guests, deployed, confirmed, kind, isPreview } = found;
   const held = found.pause?.held;
-  // An imported cluster is not new, and can already run the add-ons.
+  // Treat the state of an imported cluster as unknown instead of empty, because it can already run the add-ons.
   const before = mode.kind === "import" && !deployed.outputs ? undefined : deployed;
   const kept = keptDefaults(files.clusters[stack], before, published.defaults);
   const existing = { published, isHeld: held !== undefined, kept, guests, groups };
@@ -172,13 +173,13 @@ async function readCluster(stack: string): Promise<Deployed> {
 interface Target {
   kind: RunKind;
   pause?: Awaited<ReturnType<typeof pauseAtCanaries>>;
-  /** A destroy does not ask the nodes. */
+  /** The deployed cluster, with the versions that its nodes report. Absent in a destroy, which doesn't ask them. */
   confirmed?: Confirmed;
 }
 
 /**
  * Determines the kind of the run and its versions. If Pulumi's command line is unknown, a destroy arrives here too. It
- * shows itself by continuing after a refusal.
+ * is recognized because Pulumi continues after `rejectUnlessDestroyed`, which ends any other run.
  */
 async function targetOf(
   stack: string,
@@ -193,7 +194,8 @@ async function targetOf(
   const refuse = async (name: "canaries" | "versions", problems: Problem[]): Promise<Target> => {
     const { message } = new ConfigError(problems);
     await rejectUnlessDestroyed(`${stack}-${name}`, message);
-    // No other guard runs for a destroy, so an update with `--target` must change nothing.
+    // The run now counts as a destroy and skips the other checks. It could also be an `up --target` that skipped the
+    // refusal, so remember the refusal to block every change.
     passedRefusals().add([{ ...refused(message), guard: name === "canaries" ? "canary-pause" : name }]);
     return { kind: "destroy", pause };
   };

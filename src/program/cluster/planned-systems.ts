@@ -18,7 +18,7 @@ export function plannedSystems(plan: CheckedPlan): PlannedSystems {
     installer: keptInstaller(config, node.name, installerOf(release, node)),
     content: contentOf(node.image, release),
   });
-  // The entries of canaries replace those of the same nodes.
+  // The canaries (the nodes that are upgraded first) come last, so that their entries win in the map.
   const entries = [facts, ...(canaries ? [canaries.facts] : [])].flatMap((each) =>
     each.nodes.map((node) => {
       const [planned, stored] = [systemOf(each, node), storedSystem(deployed, node.name, config)];

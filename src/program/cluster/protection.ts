@@ -39,7 +39,8 @@ export class Protection {
 
   /**
    * Records that a component has the option `protect`.
-   * @throws pulumi.RunError if this run is known to be a destroy. The deletion guard refuses the others
+   * @throws pulumi.RunError if this run is known to be a destroy. Other destroys are refused by the deletion guard, a
+   * resource with a delete hook
    */
   addComponent(kind: string): void {
     this.places.push(`the options of ${kind}`);
@@ -62,7 +63,7 @@ export class Protection {
    */
   recordAfter(state: State): Outputs {
     const stored = Object.values(state).find(({ type }) => type === types.deletionGuard)?.outputs;
-    // The option alone changes no resource, so `orrery up` would end after its preview.
+    // The option alone changes no resource, so report the change. Otherwise, `orrery up` would end after its preview.
     if (this.isOfComponent !== Boolean(stored?.protectedByComponent)) sendReport({ kind: "outdated-records" });
     return this.isOfComponent ? { protectedByComponent: true } : {};
   }

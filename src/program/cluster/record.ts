@@ -40,8 +40,8 @@ export function recordOf(outputs: Outputs): Outputs {
 }
 
 /**
- * Outputs that stay current in a partial run, because they don't claim that a change is deployed: credentials, the
- * findings of a preview, and text for the user to apply.
+ * Outputs that even a partial run, such as `up --target`, updates, because they don't claim that a change is deployed:
+ * credentials, the findings of a preview, and text for the user to apply.
  */
 const current = [
   "kubeconfig",
@@ -55,7 +55,7 @@ const current = [
   "tenantClusters",
 ];
 
-/** Returns the outputs of a run with the stored values instead of those that describe its plan. */
+/** Returns the outputs of a partial run: those that describe the plan keep their stored values. */
 export function withStoredPlan(planned: Outputs, stored: Outputs): Outputs {
   const isOfPlan = ([name]: [string, unknown]): boolean => outputNames.includes(name) && !current.includes(name);
   const kept = Object.fromEntries(Object.entries(stored).filter(isOfPlan));

@@ -23,7 +23,7 @@ export async function observeRuleLists(plan: CheckedPlan): Promise<void> {
 
 function vmsOf({ facts, shared, deployed, groups, mode }: CheckedPlan): ClusterFirewall["vms"] {
   const vms = new Map<string, ClusterFirewall["vms"][number]>();
-  // The rules of a removed node are deleted with its VM.
+  // Begin with all deployed VMs. Those of removed nodes stay unread, because their rules are deleted with them.
   for (const [name, { vmId, host, live }] of deployed.nodes) {
     if (vmId === undefined || host === undefined) continue;
     vms.set(name, { name, vmId, host: live?.host ?? host, isPlanned: false, isRead: false });

@@ -24,7 +24,7 @@ export interface ClusterRun
   /** State of the stack, for hooks that must detect replacements. */
   deployedStack: DeployedStack;
   conditions: ConditionGuard;
-  /** Undefined with mocks. */
+  /** Detects an outdated copy of the state; undefined in tests with Pulumi's mocks. */
   deployment: DeploymentRecord | undefined;
   protection: Protection;
   /** Provider of resources that belong to no host. */

@@ -23,9 +23,9 @@ export interface StackInputs {
   /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
   available: SharedFacts;
   guests: Guest[];
-  /** Whether the VMs that the stack expects are its own. */
+  /** For each VM that the stack expects, whether the VM with that ID belongs to this stack. */
   owned: OwnedVm<StackClaim>[];
-  /** The deployed cluster, with the current hosts and marks of its VMs. */
+  /** The deployed cluster, with what Proxmox VE currently reports about its VMs, such as their hosts. */
   deployed: Observed;
 }
 

@@ -15,7 +15,7 @@ import { runSteps } from "../run-steps.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**
- * Returns the waits of new add-ons for their user volumes.
+ * Returns the hooks with which new add-ons wait until their Talos user volumes are ready.
  * @param netbooted nodes that only start after the add-ons
  */
 export function volumeWaits(plan: CheckedPlan, talos: TalosCluster, netbooted: readonly string[] = []): AddonWait[] {
@@ -33,7 +33,7 @@ export function volumeWaits(plan: CheckedPlan, talos: TalosCluster, netbooted: r
         Promise.reject(new Error(`cannot install add-on ${addon.name}: ${messageOf(error)}`)),
       );
     });
-    // Argo CD or Flux would install an add-on from Git as soon as it runs.
+    // Argo CD or Flux would install an add-on from Git as soon as it runs, so its own first installation waits too.
     const engines = plan.addons.filter(
       ({ name, provides }) =>
         addon.fromGit && provides.includes(`delivery:${addon.delivery}`) && !deployed.chartOf?.(name),
@@ -47,10 +47,13 @@ export function volumeWaits(plan: CheckedPlan, talos: TalosCluster, netbooted: r
   });
 }
 
-/** Must be called after the nodes have changed. It only warns, because a failed volume must not block other work. */
+/**
+ * Warns about failed Talos user volumes. Must be called after the nodes have changed. It doesn't fail the run, because
+ * a failed volume must not block other work.
+ */
 export async function warnOfFailedVolumes(plan: CheckedPlan, talos: TalosCluster): Promise<void> {
   if (pulumi.runtime.isDryRun() || isMocked()) return;
-  // An `up --target` can skip the secrets.
+  // `up --target` can skip the resource with the Talos secrets, so the talosconfig may be unknown.
   const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
   const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };
   const causes = await Promise.all([

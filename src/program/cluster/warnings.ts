@@ -84,8 +84,9 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
 }
 
 /**
- * Returns the warnings about the versions of a cluster's charts, images and defaults.
- * @param isHeld whether the cluster waits for a release, which can already have the fixes of advisories
+ * Returns the warnings about a cluster's charts, images and defaults (Orrery's numbered set of default versions).
+ * @param isHeld whether the cluster waits for newer versions. They may fix known vulnerabilities, so those warnings are
+ * omitted
  */
 export function versionWarnings(plan: ClusterPlan, stored: VersionOf, isHeld = false): string[] {
   const charts = plannedCharts(plan);

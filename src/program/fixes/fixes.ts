@@ -1,4 +1,7 @@
-/** The fixes that change a deployed cluster although its stack files are the same. The preview shows their reasons. */
+/**
+ * Lists Orrery's bug fixes that change a deployed cluster although its stack files are the same, so that the preview
+ * can explain the changes.
+ */
 import type { AddonPlan } from "../../addons/addon.ts";
 import { closesRegistration } from "../../catalogue/zitadel/close-registration.ts";
 import { compareVersions } from "../../config/compatibility.ts";
@@ -12,7 +15,10 @@ interface Fix {
   text: string;
   /** Returns whether the fix changes the nodes or an add-on. @default it only changes the objects of a feature */
   concerns?: (plan: ClusterPlan) => boolean;
-  /** Defaults with which a cluster has the fix, even if its state does not list it. @default none */
+  /**
+   * The first defaults (a numbered set of versions) that include the fix. A cluster deployed with them has the fix,
+   * even if its state does not list it. @default none
+   */
   inDefaults?: Defaults;
 }
 
@@ -24,7 +30,7 @@ function withAddon(name: string, test: (addon: AddonPlan) => unknown = () => tru
 
 export const mentions = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
 
-/** States store the keys, so never rename one. */
+/** The keys are stored in the stack output `orreryFixes`, so never rename one. */
 export const fixes: Readonly<Record<string, Fix>> = {
   announcingControlPlanes: {
     text: "cilium: control plane nodes that run pods also answer ARP, so load-balancer addresses stay reachable while the workers are down",

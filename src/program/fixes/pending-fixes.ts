@@ -1,4 +1,7 @@
-/** Finds the fixes that a cluster does not have yet. Its stack output `orreryFixes` records those that it has. */
+/**
+ * Finds the bug fixes of Orrery (see `fixes.ts`) that a deployed cluster does not have yet. The stack output
+ * `orreryFixes` lists those that it has.
+ */
 import { includesDefaults } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { deployedDefaults } from "../charts/kept-defaults.ts";

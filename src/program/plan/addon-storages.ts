@@ -18,7 +18,7 @@ export function addonStorageProblems(config: ClusterConfig, { proxmox }: SharedC
   const children = Object.keys(config.downstream?.clusters ?? {});
   const newChildren = children.filter((name) => !deployed.downstream?.has(name));
   const places = [
-    // The state has no values of an add-on that Git manages.
+    // Skip the cluster's own add-on if Git manages it, because the state then doesn't show which storages it uses.
     ...(chart && !chart.values ? [] : [["addons"]]),
     ...(newChildren.length === children.length ? [["downstream", "addons"]] : []),
     ...newChildren.map((name) => ["downstream", "clusters", name, "addons"]),

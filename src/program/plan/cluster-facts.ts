@@ -1,4 +1,7 @@
-/** Joins the machines of a cluster with its release. Add-ons and machine configurations are planned from the result. */
+/**
+ * Combines a cluster's machines and versions into `ClusterFacts`, from which add-ons and Talos configurations are
+ * planned.
+ */
 
 import { withOverrides } from "../../addons/versions/chart-version.ts";
 import { oldestDownstream } from "../../addons/versions/providers.ts";
@@ -33,7 +36,8 @@ export function planFacts(draft: Draft, machines: Machines, release: Release): C
     { ...clusterFacts(draft, machines, release, dnsDomain), ...versionFacts(draft, release) },
     config,
   );
-  // Another ID or suffix, or an invalid network, also changes addresses.
+  // Skip this check after a changed cluster ID or node number, or with an invalid network. Those also change addresses,
+  // and are already reported.
   if (deployed && !machines.changesFixedSettings && machines.addressProblems.length === 0)
     problems.push(...guards.by("addresses", addressChangeProblems(deployed, config, facts)));
   return facts;
@@ -60,7 +64,11 @@ function clusterFacts(
   };
 }
 
-/** Returns the versions that the release alone does not decide: the form of configurations, held charts and defaults. */
+/**
+ * Returns the versions that the release in `Pulumi.shared.yaml` alone does not decide: the format of the Talos
+ * configuration, the charts that wait for a staging cluster, and the defaults (a numbered set of chart and image
+ * versions).
+ */
 function versionFacts({ site, config, shared, existing }: Draft, release: Release): Partial<ClusterFacts> {
   const { deployed, published, isHeld } = existing;
   const form = formOf(release.talos, deployed?.firstTalos ?? config.kept?.format);

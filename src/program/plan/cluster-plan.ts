@@ -5,7 +5,7 @@ import type { Decision } from "../../model/decisions.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import type { ManagedCluster } from "./managed-cluster.ts";
 
-/** A feature declares its own fields in its `plan/planning.ts`. */
+/** The plan of a cluster, as plain values. Each optional feature adds its own fields in its `plan/planning.ts`. */
 export interface ClusterPlan {
   facts: ClusterFacts;
   /** In the order of their installation. */
@@ -18,14 +18,16 @@ export interface ClusterPlan {
   patchWarnings?: string[];
   /** Warnings about the extensions of the nodes. @default none */
   imageWarnings?: string[];
-  /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
+  /** Warnings about host names that cannot be resolved. A new cluster is refused instead. @default none */
   nameWarnings?: string[];
   /** Warnings about add-ons that can already have their data on the system disk. @default none */
   folderWarnings?: string[];
-  /** Keys of `acceptRisks` that accept nothing. @default none */
+  /** Warnings about keys of `acceptRisks` that match no risk. @default none */
   riskWarnings?: string[];
-  /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
+  /**
+   * Harmful settings that aren't refused, because the cluster already has them or its state is unknown. @default none
+   */
   tolerated?: (Problem & { onlyWarns?: true })[];
-  /** Risks that the stack file neither fixes nor accepts. Only `up` waits for them. @default none */
+  /** Risks that the stack file neither fixes nor accepts. They block `up`, but not repairs. @default none */
   decisions?: Decision[];
 }

@@ -118,7 +118,7 @@ function takenId(id: number, stack: string, { clusters }: Site): Problem {
     path: "id",
     value: id,
     message: `is also the ID of stack ${stack}`,
-    // Either stack can be the deployed one, and that one must keep its ID.
+    // The hint names no stack, because either can be the deployed one, which must keep its ID.
     hint: `change it in the file of the new cluster${free === undefined ? "" : `, for example to ${free}`}`,
   };
 }
@@ -156,8 +156,8 @@ function rangeProblems(own: Side, other: Side, { shared, newStack }: Site): Prob
   const comparedIn = (side: Side) => {
     const internal = internalRanges(side.stack, side.config, shared);
     const ranges = rangesIn(side).map((each) => ({ ...each, isInternal: internal.some((key) => key === each.key) }));
-    // A running cluster can't change these ranges. Most imported clusters have Talos' default Service range, which
-    // covers the derived ranges of the cluster IDs 96 to 111.
+    // Exempt the internal ranges of an existing cluster with another CNI, because it can't change them. Most imported
+    // clusters have Talos' default Service range, which covers the derived ranges of the cluster IDs 96 to 111.
     const isExempt = hasOtherCni(side.config) && side.stack !== newStack;
     return isExempt ? ranges.filter(({ isInternal }) => !isInternal) : ranges;
   };
@@ -218,7 +218,7 @@ function siteProblems(own: Side, shared: SharedConfig): Problem[] {
       value: id,
       message: `its ASNs include ${shared.sdn?.asn}, the ASN of the SDN zone`,
     }),
-    // On an existing network, hosts and nodes can share a subnet.
+    // On an existing network, hosts and nodes can share a subnet, so a host's address may be in the nodes' range.
     ...hosts.flatMap(([host, { addresses }]) =>
       addresses.flatMap((ip) => containing(ip, `address ${ip} of host ${host}`, plan.mode !== "external")),
     ),

@@ -14,7 +14,7 @@ export function deviceProblems(own: Side, other: Side, site: Site): Problem[] {
   return [
     ...machineProblems(own, other),
     ...identifierCollisions(own, other, site),
-    // Without the existing VMs, the hosts of nodes are unknown.
+    // Skip passthrough devices if the existing VMs weren't read, because the hosts of the nodes are then unknown.
     ...(site.guests ? passedThroughProblems(own, other, site) : []),
     ...additionalAddressProblems(own, other, site),
   ];
@@ -25,7 +25,7 @@ export function sameMachineProblems({ config }: Side): Problem[] {
     const earlier = config.metal.slice(0, index).map(identityOf);
     return identityOf(machine).flatMap(({ key, value, path }) => {
       const first = earlier.findIndex((marks) => marks.some((mark) => mark.key === key && mark.value === value));
-      // The node plan reports duplicate final addresses.
+      // Skip duplicates in `addresses`, because the planning of the nodes already reports them.
       if (first < 0 || path[0] === "addresses") return [];
       const message = `is already set for metal[${first}], and one machine cannot be two nodes`;
       return [{ path: pathOf(["metal", index, ...path]), value, message }];

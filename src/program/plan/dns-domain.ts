@@ -9,7 +9,7 @@ import { isDeletion, settingAt, stackPatches } from "../../talos/config/patches/
 interface Setting {
   node: string;
   value: unknown;
-  /** @default none: no patch sets it */
+  /** Path of the patch that sets the domain; absent if no patch does. */
   path?: string;
 }
 
@@ -61,7 +61,7 @@ function settingOf(config: ClusterConfig, node: NodePlan): Setting {
   return { node: node.name, value: defaultDnsDomain, ...found.at(-1) };
 }
 
-/** Nodes that were deployed before the domain was recorded have the default. */
+/** Returns the deployed domain. Nodes whose state is too old to include it have the default domain. */
 function runningDomain(deployed?: Deployed): string | undefined {
   if (!deployed?.isBootstrapped) return undefined;
   const nodes = [...deployed.nodes.values()].filter(({ role, number }) => role ?? number);

@@ -17,10 +17,13 @@ import type { Site } from "./site.ts";
 export interface Existing extends WithGroups {
   /** Outputs of the stack `shared`. Their releases override those of the file, because images exist for them. */
   published?: SharedFacts;
-  /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
+  /** Whether `published` has the cluster's deployed versions, because its upgrade has to wait. @default false */
   isHeld?: boolean;
   heldCharts?: ClusterFacts["heldCharts"];
-  /** Defaults for a release that names none. @default those in `deployed`, or else in `published` */
+  /**
+   * Default chart and image versions to keep if the release doesn't set `defaults`. @default those in `deployed`, or
+   * else in `published`
+   */
   kept?: KeptDefaults;
   /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
   guests?: Guest[];
@@ -29,7 +32,7 @@ export interface Existing extends WithGroups {
   deployed?: MaybeObserved;
   /** The objects in the repository, for a plan without a state. @default those in `deployed` */
   delivered?: Delivered;
-  /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
+  /** What the plan is for: the stack, or the Git repository that Argo CD or Flux reads. @default cluster */
   target?: "cluster" | "repository";
 }
 
@@ -39,13 +42,13 @@ export interface Draft {
   existing: Existing;
   /** The stack file, with the settings that follow from its other settings. */
   config: ClusterConfig;
-  /** As deployed. `site.shared` is the file. */
+  /** The settings of the stack `shared` as deployed. `site.shared` has those in the file. */
   shared: SharedConfig;
   /** `existing.deployed`, except during an import: the state does not show yet which settings the cluster already has. */
   known: MaybeObserved | undefined;
   /** The objects that are deployed, or in the repository. */
   delivered: ReturnType<typeof deliveredIn>;
-  /** Each step adds its own. The user sees them in this order. */
+  /** The problems that the steps have found so far, in the order in which the user sees them. */
   problems: Problem[];
   guards: SettingsGuards;
 }
@@ -67,7 +70,8 @@ export function draftOf(stack: string, config: ClusterConfig, site: Site, existi
 }
 
 /**
- * Returns the shared configuration as deployed. Proxmox rejects network devices with a larger MTU than their bridge.
+ * Returns the shared settings with the deployed releases and SDN MTU. The MTU in the file may not be deployed yet, and
+ * Proxmox VE rejects network devices with a larger MTU than their bridge.
  */
 function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
   return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };

@@ -1,11 +1,11 @@
-/** Turns the edits that solve problems into lines to paste. */
+/** Turns the suggested edits of problems into lines that the user can paste into the stack file. */
 import { catalogue } from "../../catalogue/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import type { Edit, Problem } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { answerLines } from "../../model/answers.ts";
 
-/** Adds the lines to each problem with edits. Those with only one edit share a block, so that the user pastes once. */
+/** Adds the lines to each problem that has edits. Problems with a single edit share one block, to be pasted once. */
 export function withEditLines(problems: Problem[], stack: string, config: unknown): Problem[] {
   const editsOf = (problem: Problem) => problem.edits?.filter((edit) => canBePasted(edit, config)) ?? [];
   const linesOf = ({ purpose, ...answer }: Edit) => answerLines(purpose, answer, stack);
@@ -22,7 +22,7 @@ export function withEditLines(problems: Problem[], stack: string, config: unknow
 function canBePasted({ set }: Edit, config: unknown): boolean {
   return Object.keys(set).every((path) => {
     const [, name] = /(?:^|\.)addons\.([^.]+)$/.exec(path) ?? [];
-    // Without settings, Ceph takes all data disks of the VMs.
+    // Never suggest enabling Ceph, because without settings it takes all data disks of the VMs.
     if (name === "rook-ceph-cluster") return false;
     const addon = catalogue().find((entry) => entry.name === name);
     return !addon || (addon.settings.safeParse({}).success && !isObject(valueAt(config, path.split("."))));
@@ -32,7 +32,7 @@ function canBePasted({ set }: Edit, config: unknown): boolean {
 function merged(edits: readonly Edit[]): Edit {
   const distinct = (texts: (string | undefined)[]) => [...new Set(texts.flatMap((text) => text ?? []))];
   const settings = edits.flatMap(({ set }) => Object.entries(set));
-  // A setting of an add-on also enables it.
+  // Drop an edit that only enables an add-on if another edit sets one of its settings, which enables it too.
   const deepest = settings.filter(([path]) => !settings.some(([other]) => other.startsWith(`${path}.`)));
   return {
     purpose: distinct(edits.map(({ purpose }) => purpose)).join(" and "),

@@ -16,7 +16,7 @@ import { type DownstreamPlace, withKeptWarnings } from "../kept/warnings.ts";
 
 const newPrefix = "external-dns.kubernetes.io/";
 
-/** Keeps the prefix of such a deployed add-on, until the stack file names one. */
+/** Keeps `newPrefix` for an external-dns that is deployed with it, until the stack file sets a prefix. */
 export function withDeployedPrefix(
   addons: AddonPlan[],
   config: ClusterConfig,
@@ -29,7 +29,8 @@ export function withDeployedPrefix(
       !["settings", "values"].some((key) => valueAt(config.addons, [name, key, "annotationPrefix"])),
   );
   return unnamed.reduce((all, { name, values: planned }) => {
-    // The flag overrides the variable, and external-dns exits if it gets the flag twice.
+    // If the user sets the prefix by flag or variable, drop Orrery's value. The chart turns it into the flag, which
+    // overrides the variable, and external-dns exits if it gets the flag twice.
     if (/annotation[-_]prefix/i.test(JSON.stringify([planned.extraArgs, planned.env])))
       return withContent(all, name, ({ values: { annotationPrefix: _, ...values } }) => ({ values }));
     if (!hasNewPrefix(delivered(), name, downstream?.name)) return all;
@@ -42,11 +43,11 @@ export function withDeployedPrefix(
 
 function hasNewPrefix(objects: ReturnType<Delivered>, addon: string, cluster?: string): boolean {
   const own = objectsOfAddon(objects, { addon, cluster }, "-values");
-  // Some deliveries have the values as a template, which is not YAML.
+  // Search the values as text, because Sveltos and Argo CD can have them as a template, which is not YAML.
   const text = JSON.stringify(own.map(({ spec, data, values }) => [spec, data, values]));
   const [, prefix] = /annotationPrefix[\\"']*:[\\"'\s]*([^\\"'\s]+)/.exec(text) ?? [];
   if (prefix) return prefix === newPrefix;
-  // With this flag, the newer chart has never started.
+  // The newer chart can't start with `pihole-api-version`, so such an installation has never used the new prefix.
   return (
     compareVersions(own.map(chartVersionIn).find(Boolean) ?? "", "1.22") >= 0 && !text.includes("pihole-api-version")
   );

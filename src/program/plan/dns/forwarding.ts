@@ -15,7 +15,10 @@ export interface Forwarding {
   clients: readonly string[];
 }
 
-/** Returns what the nameserver of the nodes must forward. Hosts translate addresses, so all private ranges can ask. */
+/**
+ * Returns what the nodes' nameserver must forward to PowerDNS. All private ranges are allowed as clients, because the
+ * Proxmox hosts apply NAT to the queries.
+ */
 export function forwardingOf(plan: ClusterPlan): Forwarding {
   const { zones = [], address } = offersOf(plan.config).powerdns ?? {};
   const { own, ofDownstream } = nameServersOf(plan);

@@ -33,7 +33,7 @@ export function serviceNamesOf(offers: Offers, domain: string | undefined): Reco
   };
 }
 
-/** Returns the names of a cluster that no public nameserver gets, each with the server that has it. */
+/** Returns a cluster's host names that aren't published in public DNS, each with the local server that has it. */
 export function localNamesOf(config: ClusterConfig, addresses: AddressPlan): [name: string, server: string][] {
   if (!config.addons["external-dns-powerdns"] && !config.addons["external-dns-pihole"]) return [];
   const offers = offersOf(config);
@@ -43,7 +43,7 @@ export function localNamesOf(config: ClusterConfig, addresses: AddressPlan): [na
   const within = (names: string[], zones: string[]) =>
     names.filter((name) => zones.some((zone) => isInZone(name, zone)));
   const local = services.filter((name) => !cloudflare || within([name], zonesOf(cloudflare)).length === 0);
-  // A public zone can be delegated to a PowerDNS with a public address.
+  // PowerDNS only counts as local with private addresses. With a public one, a public zone can be delegated to it.
   const isHidden = [...addresses.loadBalancerRanges, ...addresses.globalSubnets].every(isPrivateRange);
   const inPowerdns = powerdns && isHidden ? within(local, powerdns.zones) : [];
   const inPihole = pihole ? within([...local, new URL(pihole.url).hostname], zonesOf(pihole)) : [];

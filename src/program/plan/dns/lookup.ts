@@ -53,7 +53,7 @@ function hostOf(target: string): string | undefined {
   return host && !isIP(host) ? host.toLowerCase() : undefined;
 }
 
-/** The DNS of the cluster resolves the names of Services, and Talos those of nodes. */
+/** Returns whether the cluster resolves a name itself: its DNS has the names of Services, and Talos those of nodes. */
 function isInCluster(name: string, { facts, addons }: Cluster): boolean {
   const [first, ...parent] = name.split(".");
   return (

@@ -26,7 +26,7 @@ export function lookupsOf(plan: ClusterPlan): Lookup[] {
   ];
 }
 
-/** Registry mirrors are not listed, because nodes then ask the registry itself. */
+/** Returns the servers that nodes must resolve. A mirror is omitted, because nodes can fall back to the registry. */
 function nodeTargets({ facts, config: { machine }, shared }: ClusterPlan): Target[] {
   const { image } = facts.release;
   const registry = image.source === "factory" ? new URL(image.url).host : (image.repository.split("/")[0] ?? "");
@@ -45,7 +45,7 @@ function podTargets({ config, addons }: ClusterPlan): Target[] {
     const details = config.addons[name];
     if (typeof details !== "object") return [];
     const user = `the add-on ${name}`;
-    // Pulumi downloads its charts on the user's machine.
+    // Pods only resolve the chart's repository with Argo CD or Flux. Pulumi downloads charts on the user's machine.
     const repository = !isByPulumi(delivery) && "chart" in details ? chart?.repository : undefined;
     return [
       ...serversIn(details.settings, ["addons", name, "settings"]).map((server) => ({ ...server, user })),

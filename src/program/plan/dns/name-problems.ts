@@ -1,4 +1,6 @@
-/** Finds host names that their users cannot resolve. Paths of problems are relative to `orrery:cluster`. */
+/**
+ * Finds host names that a cluster's nodes or pods cannot resolve. Paths of problems are relative to `orrery:cluster`.
+ */
 
 import { offersOf } from "../../../addons/plan/offers.ts";
 import type { StackFiles } from "../../../config/index.ts";
@@ -67,7 +69,8 @@ export function circularLookups(lookups: readonly Lookup[], { config, addons }: 
 
 /**
  * Refuses names in a zone of PowerDNS that must resolve before PowerDNS can start.
- * With a fixed address, the DNS server forwards the zones to PowerDNS. Without one, that is not known.
+ * It only does so if PowerDNS has a fixed address, because only then is the DNS server known to forward the zones to
+ * it.
  */
 export function deadlockProblems(lookups: readonly Lookup[], plan: ClusterPlan): Problem[] {
   const circular = circularLookups(lookups, plan);

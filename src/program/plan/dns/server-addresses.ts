@@ -6,7 +6,7 @@ import { contains, parseRange, type Range } from "../../../model/ranges.ts";
 import type { ClusterPlan } from "../cluster-plan.ts";
 import { nameServersOf } from "./lookups.ts";
 
-/** A DNS server can be a service of the cluster, or another machine in the network of its nodes. */
+/** Ranges that may contain a DNS server: it can be a service of the cluster, or a machine in the nodes' network. */
 const openRanges: readonly string[] = ["loadBalancerRanges", "nodeSubnets"];
 
 /** Returns each range that would receive the requests for a DNS server. `key` is the name of its setting. */

@@ -1,4 +1,7 @@
-/** Decisions about risks that have no setting of their own, and that `acceptRisks` accepts by name. Pure functions. */
+/**
+ * Builds a decision: a risk that the user must fix, or accept in the stack file, before `up` continues. These risks
+ * have no setting of their own, so `acceptRisks` accepts them by name. Pure functions.
+ */
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { Decision } from "../../../model/decisions.ts";
 

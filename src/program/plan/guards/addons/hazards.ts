@@ -1,10 +1,10 @@
-/** Compares the hazards that add-ons report with the deployed cluster. */
+/** Tells whether a harmful setting that an add-on reports is new, or already deployed. */
 import type { AddonPlan } from "../../../../addons/addon.ts";
 import { leavesOf } from "../../../../config/leaf-values.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 
 /**
- * Returns whether the state shows that an add-on does not have a value yet. It does not show what Git delivers.
+ * Returns whether the state proves that an add-on does not have a value yet. It can't for an add-on from Git.
  * @param value undefined for a hazard of the add-on as a whole
  */
 export function isNewValue({ name, values, fromGit }: AddonPlan, value: unknown, deployed?: Deployed): boolean {

@@ -28,18 +28,18 @@ export function isFirstInstallation(
 ): boolean {
   if (known?.isRebuilt || config.adopt?.includes(child ? `downstream/${child}` : addon.name)) return false;
   if (!known) {
-    // Without earlier files, anything can already run.
+    // Without a state, only files rendered earlier can prove that the add-on is new.
     if (existing.target !== "repository" || delivered().length === 0) return false;
     if (child)
       return config.downstream?.delivery === "git" && !deliveredAddons(child, delivered()).includes(addon.name);
     return addon.fromGit === true && objectsOfAddon(delivered(), { addon: addon.name }, "-values").length === 0;
   }
   if (!child) return !isInstalled(facts.name, addon, known);
-  // A refresh can have dropped its objects.
+  // Check the add-on's stored facts first, because a refresh can have dropped its objects from the state.
   if (known.records?.().addons[chartKey({ addon: addon.name, cluster: child })]) return false;
   const stored = deliveredAddons(child, delivered());
   if (stored.length > 0) return !stored.includes(addon.name);
-  // The state only lists the names of the clusters that Git delivers.
+  // If Git delivers a downstream cluster, the state only has its name, so its add-ons are only new if it is unlisted.
   const listed = valueAt(known.outputs?.(), ["downstream", "clusters"]);
   return !(Array.isArray(listed) && listed.includes(child));
 }

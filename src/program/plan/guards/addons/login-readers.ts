@@ -1,4 +1,4 @@
-/** Asks before the accounts without a group lose their access to Argo CD or Grafana. Pure functions. */
+/** Asks the user to decide before accounts without a group lose their access to Argo CD or Grafana. Pure functions. */
 import type { AddonPlan } from "../../../../addons/addon.ts";
 import { everyAccount, isPendingClient } from "../../../../addons/login.ts";
 import { mergeValues } from "../../../../addons/merge.ts";
@@ -16,7 +16,9 @@ interface Login {
   group: string;
   /** Path of the value that decides about an account without a group. */
   role: string[];
-  /** Returns whether values admit such an account. Some deliveries have them as a template, which is not YAML. */
+  /**
+   * Returns whether the values admit such an account. They are text, because they can be a template instead of YAML.
+   */
   isOpen: (text: string) => boolean;
 }
 
@@ -35,7 +37,10 @@ const logins: Record<string, Login> = {
   },
 };
 
-/** Returns the open decisions, and the settings with which the add-ons keep their readers until then. */
+/**
+ * Returns the risks that the user must still fix or accept in the stack file, and the settings with which the add-ons
+ * keep admitting every account until then.
+ */
 export function undecidedReaders(
   config: ClusterConfig,
   deployed: Deployed | undefined,
@@ -62,7 +67,8 @@ export function undecidedReaders(
       fix: { set: { [setting.join(".")]: login.group }, note: "users who aren't admins then need this group" },
       accept: { set: { [setting.join(".")]: everyAccount } },
     });
-    // Otherwise, the login is new, or only Git has its values.
+    // Keep the open access only if it is known to exist, or the state was rebuilt. Otherwise, the login is new, or only
+    // Git has its values.
     if (isOpen || deployed?.isRebuilt) {
       const kept = setting.reduceRight<unknown>((value, key) => ({ [key]: value }), everyAccount);
       result.config = mergeValues(result.config, kept as Record<string, unknown>) as ClusterConfig;

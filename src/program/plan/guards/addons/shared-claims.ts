@@ -1,6 +1,6 @@
 /**
- * Asks for a decision before two clusters of a site manage the same external thing, such as DNS records, a tunnel or a
- * Git folder. Pure functions.
+ * Finds external things that two clusters of a site would both manage ("claim"), such as DNS records, a tunnel or a Git
+ * folder. Each is a decision: a risk that the user must fix or accept in the stack file. Pure functions.
  */
 import type { OutsideClaim } from "../../../../addons/outside-claims.ts";
 import { shortened } from "../../../../addons/plan/lost-volumes.ts";
@@ -40,7 +40,7 @@ export function sharedClaimDecisions(draft: Draft, plan: ClusterPlan): Decision[
     const set = Object.fromEntries(others.map((other) => [`acceptRisks.${riskWith(other)}`, true]));
     return [{ risk, fix, accept: { set } }];
   });
-  // Argo CD or Flux has one claim for each of its folders, and one edit moves them all.
+  // Merge duplicates: Argo CD or Flux has one claim for each of its folders, and one edit moves them all.
   return [...Map.groupBy(decisions, ({ accept }) => JSON.stringify(accept)).values()].flatMap((same) => same[0] ?? []);
 }
 
