@@ -1,4 +1,7 @@
-/** Connects a stack to each group of hosts, after it has checked that no endpoint leads to the wrong hosts. */
+/**
+ * Connects a stack to each group of Proxmox hosts that share an API endpoint, after checking that no endpoint leads to
+ * the wrong hosts.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { hostGroups } from "../config/host-groups.ts";
@@ -19,9 +22,11 @@ export interface ConnectedGroup extends GroupProvider {
 }
 
 export interface ProxmoxGroups {
-  /** Their hosts include those that have left the stack file, but still have resources. Empty without hosts. */
+  /**
+   * The current groups, including hosts that have left the stack file but still have resources. Empty without hosts.
+   */
   groups: ConnectedGroup[];
-  /** Groups that have left the stack file. The engine deletes their resources with the providers in the state. */
+  /** Groups that have left the stack file. Pulumi deletes their resources with the providers in the state. */
   former: { suffix: string; api: ProxmoxApi }[];
 }
 
@@ -44,7 +49,7 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
   );
   const groups = named.map((group) => {
     const before = stored.find(({ name }) => name === group.name);
-    // High availability can also have moved a VM to a member that the stack file has never had.
+    // Also ask for the Proxmox cluster's members: HA can have moved a VM to a host that the stack file has never had.
     const members = [...(before?.hosts ?? []), ...(check?.members.get(group.hosts[0] ?? "") ?? [])];
     const hosts = [...new Set([...group.hosts, ...members.filter((host) => removed.has(host))])];
     const silence = check?.silent.get(hosts[0] ?? "");

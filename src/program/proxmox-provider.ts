@@ -8,9 +8,10 @@ import { hostList, type NamedGroup } from "../proxmox/stored-groups.ts";
 export type ProxmoxProvider = { proxmoxve?: pulumi.ProviderResource };
 
 /**
- * Creates the provider for a group of hosts. It reads credentials from environment variables
- * (`PROXMOX_VE_API_TOKEN`, ...) itself. Those of the stack are its inputs, and the state stores them encrypted.
- * @param listed hosts that the state records for it. @default none
+ * Creates Pulumi's Proxmox VE provider for a group of hosts that share an endpoint. The provider itself reads
+ * credentials from environment variables (`PROXMOX_VE_API_TOKEN`, ...). Credentials from the stack's configuration
+ * become its inputs, which the state stores encrypted.
+ * @param listed names of the group's hosts, to store in the state with the provider. @default none
  */
 export function groupProvider(
   { proxmox }: SharedConfig,

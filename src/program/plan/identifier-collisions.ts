@@ -12,7 +12,7 @@ const identifiersIn = plannedOnce((stack, config) => {
 
 /** Returns the identifiers of a stack that another one has; paths are relative to `orrery:cluster`. */
 export function identifierCollisions(own: Side, other: Side, { shared }: Site): Problem[] {
-  // Clusters with the same ID are reported as a whole.
+  // Skip clusters with the same ID: that is reported once, instead of for each machine.
   if (own.config.id === other.config.id) return [];
   const [mine, theirs] = [own, other].map(({ stack, config }) => identifiersIn(stack, config, shared));
   const isOfMetal = ({ path }: Identifier) => path.startsWith("metal[");

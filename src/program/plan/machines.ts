@@ -85,9 +85,9 @@ function changeProblems(draft: Draft, { addresses, nodes }: Machines, movesNodes
 function hostProblems(draft: Draft, { addresses, nodes }: Machines): Problem[] {
   const { stack, site, config, shared, guards } = draft;
   const { deployed, guests, destroying } = draft.existing;
-  // Workers stay on their hosts, which must be known.
+  // Skip both checks if the guests weren't read, because existing workers stay on their hosts, which are then unknown.
   if (!guests) return [];
-  // If another stack has the same ID, all VM IDs conflict too.
+  // Skip the VM IDs if another stack has the same cluster ID. That is reported once, instead of for each VM.
   const hasOwnId = !Object.entries(site.clusters).some(([name, { id }]) => name !== stack && id === config.id);
   const taken =
     hasOwnId && !destroying
@@ -101,7 +101,7 @@ function canaryProblems({ rollout: { canaries = [] } }: ClusterConfig, nodes: No
   return canaries.flatMap((name, index) => unknownName(`rollout.canaries[${index}]`, name, "node", names));
 }
 
-/** Without a node for ordinary pods, the platform would never become ready. */
+/** Refuses a cluster without a node for ordinary pods, because its add-ons would never become ready. */
 function placeProblems({ machine }: ClusterConfig, nodes: NodePlan[]): Problem[] {
   return problemIf(machine.scheduleOnControlPlanes === false && nodes.every(({ role }) => role !== "worker"), {
     path: "machine.scheduleOnControlPlanes",

@@ -1,12 +1,12 @@
 import type { AddonPlan, Chart, Values } from "../../addons/addon.ts";
 import type { ClusterFacts, KubernetesObject } from "../../model/facts.ts";
 
-/** A cluster that has no stack, and gets its add-ons through the cluster of this stack. */
+/** A downstream cluster: it has no stack, and gets its add-ons through the cluster of this stack. */
 export interface ManagedCluster {
   name: string;
-  /** With the versions of its charts. */
+  /** Its facts, which include the versions of its charts. */
   facts: ClusterFacts;
-  /** With placeholders for the values that differ between clusters. */
+  /** Its add-ons, with placeholders for the values that differ between clusters. */
   addons: readonly AddonPlan[];
   /** Each placeholder with the cluster's value, in the order in which they must be replaced. */
   placeholders: readonly (readonly [placeholder: string, value: string])[];
@@ -17,17 +17,19 @@ export interface ManagedCluster {
   /** The objects in the stack's own cluster that deliver its add-ons. Several clusters can share them. */
   deliveredBy: readonly KubernetesObject[];
   helpers: readonly HelperRelease[];
-  /** All else that the stack's own cluster runs for it. The core only searches it for images. */
+  /**
+   * Everything else that the stack's own cluster runs for it. Outside its feature, this is only searched for images.
+   */
   services: unknown;
 }
 
-/** The Helm release of a `HelperChart`, which runs in the stack's own cluster. */
+/** A Helm release that runs in the stack's own cluster on behalf of a downstream cluster. */
 export interface HelperRelease {
   name: string;
   namespace: string;
   chart: Chart;
   values: Values;
-  /** Names it in messages. */
+  /** Its name in messages. */
   title: string;
 }
 

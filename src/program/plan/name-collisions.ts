@@ -40,7 +40,7 @@ export function nameProblems(own: Side, other: Side, shared: SharedConfig): Prob
   ];
 }
 
-/** Bare-metal nodes of different clusters can have the same name, unless Proxmox VE or a router sees both. */
+/** Refuses a node name that another stack uses, unless both nodes are bare metal and don't share a router. */
 function nodeNameProblems(own: Side, other: Side, shared: SharedConfig): Problem[] {
   const theirs = nodesOf(other.stack, other.config, shared);
   const routerOf = ({ config: { network } }: Side) => (network.mode === "external" ? undefined : network.router);

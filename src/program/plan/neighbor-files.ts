@@ -18,8 +18,8 @@ interface FileFolders {
 }
 
 /**
- * Why a command reads the files. `rescue` also runs the cluster's program, so a conflict with a neighbor still stops
- * it.
+ * Why a command reads the files: only to `read` them, or to `rescue` a cluster by running its program. A conflict with
+ * a neighbor still stops a rescue.
  */
 export type Purpose = "read" | "rescue";
 
@@ -29,8 +29,8 @@ type CheckedFiles = ReturnType<typeof checkStackFiles> & {
 };
 
 /**
- * Like `checkStackFiles`, but only the files of `stacks` and `shared` must be valid. Another cluster with an invalid file
- * has the settings that are still known. Without any it is left out, like a cluster that a program defines.
+ * Like `checkStackFiles`, but only the files of `stacks` and `shared` must be valid. A neighbor with an invalid file
+ * gets its settings from an earlier copy, or from the valid part of the file. Without either, it is left out.
  */
 export function checkOwnFiles(
   folders: FileFolders,
@@ -46,7 +46,7 @@ export function checkOwnFiles(
   const ownFiles = [sharedFile, ...stacks.map(stackFileName)];
   const isOwn = (problem: Problem): boolean => {
     const { file = sharedFile, path, value } = problem;
-    // `after` and `netboot` are also reported if they name a cluster whose file cannot be read.
+    // Blame the neighbor if `after` or `netboot` is only reported because it names a neighbor with an unreadable file.
     const namesNeighbor = /\b(after|netboot)\b/.test(path) && neighbors.includes(String(value));
     return ownFiles.includes(file) && (problemsIn(file).includes(problem) || !namesNeighbor);
   };

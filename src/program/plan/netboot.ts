@@ -26,7 +26,7 @@ interface Cluster {
 type Clusters = Readonly<Record<string, ClusterConfig>>;
 
 /**
- * Adds a Hardware to Tinkerbell's objects for each machine that names the stack.
+ * Adds a Tinkerbell `Hardware` object for each machine whose `netboot` names this stack.
  * @param planOther plans another stack; undefined if that is impossible
  */
 export function withNetbootMachines(

@@ -111,7 +111,7 @@ export function problemsOfOthers(stacks: readonly string[], { shared, clusters }
 interface Checked {
   plan?: ClusterPlan;
   problems: Problem[];
-  /** The guard that has found each problem; undefined for an invalid setting. @default there is no plan */
+  /** The safety check that has found each problem; undefined for an invalid setting. Absent without a plan. */
   refusedBy?: (GuardName | undefined)[];
 }
 
@@ -177,7 +177,7 @@ function amendSettings(stack: string, written: ClusterConfig, { shared }: Site):
 
 /**
  * Plans the add-ons, and the images and configurations of the nodes, which depend on each other.
- * @param ofAddons the settings, with the values that add-ons keep while a decision is open
+ * @param ofAddons the settings for the add-ons, which keep deployed values until the user has fixed or accepted a risk
  */
 function planSoftware(
   draft: Draft,
@@ -196,7 +196,10 @@ function planSoftware(
   return { own: { facts, ...platform, addons, config, shared: site.shared, ...warnings }, patchRisks };
 }
 
-/** Adds the problems of a complete plan to the draft, and returns the plan with its warnings and open decisions. */
+/**
+ * Adds the problems of a complete plan to the draft. Returns the plan with its warnings, and with the risks that the
+ * user must still fix or accept in the stack file.
+ */
 function checkPlan(draft: Draft, plan: ClusterPlan, ofLogins: Decision[], patchRisks: PatchRisk[]): ClusterPlan {
   const nameWarnings = checkNames(draft, plan);
   const { folderDecisions, folderWarnings } = checkAddonFolders(draft, plan);
@@ -255,7 +258,7 @@ function checkNames({ site, config, existing, problems }: Draft, plan: ClusterPl
   problems.push(...deadlockProblems(lookups, plan));
   const unresolved = localNameProblems(lookups, site);
   const isNew = existing.deployed?.nodes.size === 0 && !config.kept;
-  // A cluster that runs can depend on public records that were created by hand.
+  // Only warn for an existing cluster, because it may work with public DNS records that were created by hand.
   if (!isNew) return unresolved.map(describe);
   problems.push(...unresolved);
   return [];

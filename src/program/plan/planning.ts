@@ -1,4 +1,7 @@
-/** A feature's steps in the plan of a cluster. They are pure functions, and must not load the Pulumi SDK. */
+/**
+ * The steps that an optional feature, such as backups, adds to the plan of a cluster. They are pure functions, and must
+ * not load the Pulumi SDK.
+ */
 import type { AddonPlan } from "../../addons/addon.ts";
 import type { FeatureAlerts } from "../../catalogue/kube-prometheus-stack/cluster-alerts.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
@@ -15,11 +18,11 @@ import type { Expected } from "./expected-secret.ts";
 import type { Guest } from "./guards/proxmox/vm-id-conflicts.ts";
 import type { Side } from "./site.ts";
 
-/** The members are in the order of a plan. Paths of problems are relative to `orrery:cluster`. */
+/** The members are listed in the order in which they run. Paths of problems are relative to `orrery:cluster`. */
 export interface Planning {
   /** Adds the settings that follow from other settings. */
   settings?: (config: ClusterConfig, shared: SharedConfig) => ClusterConfig;
-  /** Returns the problems of its own settings. */
+  /** Returns the problems of the feature's own settings. */
   problems?: (draft: Draft, addresses: AddressPlan) => Problem[];
   /** Returns the conflicts of a stack with another one, or with itself and the hosts if both sides are the same. */
   collisions?: (own: Side, other: Side, shared: SharedConfig) => Problem[];
@@ -55,13 +58,14 @@ export interface Chosen {
   isComplete: boolean;
   /** The data that features have planned with the add-ons. @default none */
   forPlan?: Partial<ClusterPlan>;
-  /** The alerts that the core adds together with its own. @default none */
+  /** The features' Prometheus alerts, which are added together with Orrery's built-in ones. @default none */
   alerts?: FeatureAlerts;
 }
 
 /**
- * Returns nothing if the stack file has either answer, or if the cluster is not affected. While a decision is open, the
- * plan must keep what is deployed, because a recovery deploys it.
+ * Finds risks that the user must fix or accept in the stack file. It returns nothing once the file does either, or if
+ * the cluster is not affected. Until then, the plan must keep what is deployed, because a recovery deploys the plan
+ * without waiting for the user's choice.
  * @param deployed without nodes for a new cluster; undefined if the state is unknown
  * @param clusters of the site, by stack
  */

@@ -6,7 +6,10 @@ import { locate, type Problem, type StackFiles, sharedKey, stackFileName } from 
 import { valueAt } from "../../config/schema-tree.ts";
 import { sharedStack } from "../names.ts";
 
-/** Checks the charts that the releases name. It needs all clusters, because each can define own add-ons. */
+/**
+ * Checks the chart names in `releases` of `Pulumi.shared.yaml`. It needs all clusters, because each can define custom
+ * add-ons.
+ */
 export function namedChartProblems({ shared, clusters }: StackFiles): Problem[] {
   const own = Object.values(clusters)
     .flatMap(addonLists)

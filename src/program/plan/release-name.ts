@@ -1,4 +1,7 @@
-/** Checks the name of the release that a cluster or a downstream cluster selects. */
+/**
+ * Checks that the release that a cluster selects is in `Pulumi.shared.yaml`, and that the stack `shared` has published
+ * it.
+ */
 import { deployCommand } from "../../config/command-name.ts";
 import { type SharedConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";

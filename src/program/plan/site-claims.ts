@@ -18,7 +18,9 @@ export interface SiteClaim extends OutsideClaim {
   addon: string;
 }
 
-/** Invalid add-ons have no claims, because the plan of their stack reports them. */
+/**
+ * Returns the external things that a stack's add-ons manage. It skips invalid add-ons, which their own plan reports.
+ */
 export const claimsOf = plannedOnce((stack, config, { siteId }): SiteClaim[] => {
   const { name = stack, domain, downstream } = config;
   const entries = catalogue().filter(({ owns }) => owns);
@@ -41,7 +43,10 @@ export const claimsOf = plannedOnce((stack, config, { siteId }): SiteClaim[] => 
   return [...ofCluster(config, { name, domain, siteId }, false), ...ofChildren];
 });
 
-/** With `downstream.dns`, the management cluster runs an external-dns for each cluster, whose name is the owner. */
+/**
+ * Returns the DNS records that the management cluster writes for a downstream cluster. With `downstream.dns`, it runs
+ * an external-dns for each, with that cluster's name as the owner ID.
+ */
 function managedDnsClaims(stack: string, config: ClusterConfig, { name, domain }: ClaimFacts): SiteClaim[] {
   if (!config.downstream?.dns || !domain) return [];
   const entries = catalogue().filter((entry) => entry.name === "external-dns-powerdns");

@@ -63,7 +63,7 @@ function pathOfRange({ network }: ClusterConfig, key: string, cidr: string): str
 
 type Planner<T> = (stack: string, config: ClusterConfig, shared: SharedConfig) => T;
 
-/** Keeps the plan of each stack, because every stack is compared with all others. */
+/** Caches a function's result for each stack, because every stack is compared with all others. */
 export function plannedOnce<T>(plan: Planner<T>): Planner<T> {
   const known = new WeakMap<SharedConfig, WeakMap<ClusterConfig, T>>();
   return (stack, config, shared) => {

@@ -3,7 +3,9 @@ import { parseRange } from "../../model/ranges.ts";
 import { nodesOf } from "./host-capacity.ts";
 import { rangesOf, type Side } from "./site.ts";
 
-/** Like `rangesOf`, with the single addresses that a cluster has in a subnet that it shares. */
+/**
+ * Like `rangesOf`, for a cluster that shares its subnet: it lists the node addresses and the VIP instead of the subnet.
+ */
 export function addressesIn(side: Side, shared: SharedConfig): ReturnType<typeof rangesOf> {
   const nodes = nodesOf(side.stack, side.config, shared).flatMap(({ addresses }) => addresses);
   const own = nodes.map((address) => ({ path: "network.nodeSubnets", what: "nodes", range: parseRange(address) }));

@@ -1,4 +1,7 @@
-/** Checks the subnets of VNets without a cluster. The zone routes them together with those of clusters. Pure functions. */
+/**
+ * Checks the subnets of the additional VNets in `sdn.vnets`. The SDN zone routes them together with those of the
+ * clusters, so they must not overlap. Pure functions.
+ */
 import { locate, type Problem, problemIf, type SharedConfig, sharedKey, stackFileName } from "../../config/index.ts";
 import { contains, overlap, parseRange, type Range } from "../../model/ranges.ts";
 import { sharedStack } from "../names.ts";

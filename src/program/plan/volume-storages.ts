@@ -1,4 +1,4 @@
-/** The storages that the tokens of proxmox-csi reach. */
+/** Lists the Proxmox storages that the API tokens of proxmox-csi must be able to use. */
 
 import { offersOf } from "../../addons/plan/offers.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";

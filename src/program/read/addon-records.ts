@@ -1,6 +1,7 @@
 /**
- * Reads the records of add-ons from a state. A run writes them before it changes anything, so that they survive its
- * failure. A record therefore only counts once its subject is in the state, or an `up` has finished with it.
+ * Reads the "records" of add-ons: facts such as their namespace, values and keys, which the Pulumi state stores as
+ * outputs of `PlatformAddons`. A run writes them before it changes anything, so that they survive its failure. A record
+ * therefore only counts once the thing it describes is in the state, or was part of a successful `up`.
  */
 import type { AddonRecords, RecordOutputs } from "../../model/addon-records.ts";
 import { types } from "../../model/resource-types.ts";
@@ -10,7 +11,7 @@ interface Resource {
   outputs: Record<string, unknown>;
 }
 
-/** The values that the resources of a state show. */
+/** Tells whether the state has resources for the things that records describe. */
 interface Subjects {
   hasAddon(name: string): boolean;
   hasSecret(place: string): boolean;

@@ -53,13 +53,14 @@ function storedChart(
   const { resource, release } = charts.find(({ release }) => release.name === addon && release.values) ?? {};
   if (!release?.delivery) return undefined;
   const { delivery, values = {} } = release;
-  // An import that could not read a release has stored it with empty values. They are unknown, and not absent.
+  // Treat empty values as unknown, because an import stores them for a Helm release that it could not read.
   return { delivery, values: Object.keys(values).length > 0 ? values : undefined, resource };
 }
 
 /**
- * Returns the recorded chart of an add-on whose resource a refresh has dropped, although its data is still there. A
- * refresh drops a Helm release whose records are gone, and a deleted object of Argo CD, Flux or Sveltos.
+ * Returns the chart of an add-on whose resource a refresh has dropped, from the copy in the outputs of
+ * `PlatformAddons`. A refresh drops a Helm release whose release Secrets are gone, and a deleted object of Argo CD,
+ * Flux or Sveltos. The add-on's data is still there.
  */
 function droppedChart({ addons, values }: AddonRecords, addon: string): DeployedChart | undefined {
   const { delivery } = addons[addon] ?? {};

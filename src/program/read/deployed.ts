@@ -42,7 +42,7 @@ interface Records {
   stack: Record<string, unknown>;
   /** Outputs of the `TalosCluster`, which a failed `up` can also have changed. */
   cluster: Record<string, unknown> | undefined;
-  /** Outputs of the cluster's secrets. */
+  /** Outputs of the resource with the cluster's Talos secrets. */
   keys: Record<string, unknown> | undefined;
 }
 
@@ -53,7 +53,7 @@ export function deployedIn(state: State): Deployed {
   const records: Records = { all, own, stack: clusterOutputsIn(state), cluster, keys };
   const nodes = recordedNodes(records);
   const bootstrap = recordedBootstrap(records);
-  // Nodes without a configuration do not run a release yet.
+  // A cluster only counts as running its versions once it is bootstrapped, or a node has a configuration.
   const hasRelease = bootstrap.isBootstrapped ?? [...nodes.values()].some(({ address }) => address !== undefined);
   const unrecorded = Object.keys(cluster?.nodes ?? {}).filter((name) => !nodes.has(name));
   const ofFeatures: Partial<Deployed> = Object.assign(
@@ -123,7 +123,7 @@ function recordedBootstrap({ own, stack, cluster }: Records): Partial<Deployed> 
   };
 }
 
-/** The release that the last `up` has begun to deploy. */
+/** The versions (a release of `Pulumi.shared.yaml`) that the last `up` has begun to deploy. */
 type StartedRelease = NonNullable<Deployed["release"]> & { schematic?: string };
 
 /** Returns the release that the nodes run, and the progress of an upgrade. */
@@ -131,7 +131,8 @@ function recordedRelease({ stack, cluster }: Records, hasRelease: boolean): Part
   const started = cluster?.release as StartedRelease | undefined;
   const release = hasRelease ? ((stack.release as Deployed["release"]) ?? started) : undefined;
   const canaries = deployedCanaries(cluster?.canaries as Deployed["canaries"], stack.canaries as Deployed["canaries"]);
-  // As after a reverted upgrade, nodes can run another system than their configurations name.
+  // If the upgrade of the canaries (the nodes that go first) is unfinished, count the cluster as upgrading, because
+  // nodes can run another system than their configurations name.
   const unsettled = canaries?.isUnfinished && release && { talos: release.talos, kubernetes: release.kubernetes };
   return {
     release,
@@ -154,7 +155,7 @@ function unfinishedUpgrade(release: Deployed["release"], started?: StartedReleas
 function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deployed> {
   const access = lastOutputs(own, types.kubeconfig);
   const talosconfig = cluster?.talosconfig;
-  // Pods can have tokens although the first `up` has failed.
+  // After a failed first `up`, take the endpoint from the kubeconfig, because pods can already have tokens for it.
   const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
   const storedKubeconfig = (): string =>
     withEndpoint(String(access?.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined);
@@ -183,7 +184,7 @@ function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
   return platform.flatMap(([urn, { outputs }]) => {
     const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
     const isOwn = nameOf(urn) === `${nameOf(release)}-${kind?.toLowerCase()}-${metadata?.name}`;
-    // Other objects are from `manifests`, and are deleted with that key.
+    // Skip objects from the user's `manifests`, which are deleted when that key is removed.
     return isOwn && apiVersion?.startsWith("cilium.io/") && kind && metadata
       ? [{ apiVersion, kind, metadata: { name: metadata.name } }]
       : [];

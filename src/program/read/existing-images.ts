@@ -13,8 +13,8 @@ import { sharedStack } from "../names.ts";
 import { readStateOf } from "./read-state.ts";
 
 /**
- * Returns the stack files with the extensions from which the images of the stack `shared` were built. That stack also
- * records digests that were added later, and warns of extensions without one.
+ * Returns the stack files with the extensions from which the existing Talos images of the stack `shared` were built.
+ * For that stack, it also saves digests that were added after a build, and warns about extensions without a digest.
  */
 export async function readExistingImages(stack: string, files: StackFiles, project: string): Promise<StackFiles> {
   const releases = Object.entries(files.shared.releases);

@@ -70,14 +70,15 @@ function storedAddon(name: string, listed: Listed | undefined, own: Resource[], 
     workloads: workloadNames(knownWorkloads(name, usual), namespace),
     rendered: workloadNames(renderedWorkloads(release?.resourceNames), namespace),
     objects: [
-      // The stored object can be the one in which the engine reports.
+      // Add the objects in which Argo CD, Flux or Sveltos reports the chart's status, unless the state already has
+      // them.
       ...(hasChart ? engineReports(name, delivery) : []).filter(({ kind }) => kind !== handed?.outputs.kind),
       ...own.flatMap(objectsOf),
     ],
   };
 }
 
-/** The provider lists the objects of a release as `{ "Deployment.apps/apps/v1": ["<namespace>/<name>", "<name>"] }`. */
+/** Parses a Helm release's `resourceNames`: `{ "Deployment.apps/apps/v1": ["<namespace>/<name>", "<name>"] }`. */
 function renderedWorkloads(resourceNames: unknown): Workload[] {
   return (["DaemonSet", "Deployment", "StatefulSet"] as const).flatMap((kind) => {
     const places = (resourceNames as Record<string, string[]> | undefined)?.[`${kind}.apps/apps/v1`] ?? [];
@@ -88,7 +89,7 @@ function renderedWorkloads(resourceNames: unknown): Workload[] {
   });
 }
 
-/** Returns the add-on in the name of a resource; empty text for namespaces, Secrets and steps. */
+/** Returns the add-on that a resource's name refers to; empty for namespaces, Secrets and non-Kubernetes resources. */
 function addonOf(resource: Resource, cluster: string): string {
   const [object] = objectsOf(resource);
   if (!isRelease(resource) && (!object || ["Namespace", "Secret"].includes(object.kind))) return "";

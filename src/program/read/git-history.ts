@@ -40,7 +40,7 @@ export class GitHistory {
       this.git("ls-files", "--", "Pulumi*.yaml"),
       this.log("-1", "HEAD"),
       this.baseOf("HEAD"),
-      // `up` itself writes to `vendor`.
+      // Ignore changes in `vendor`, because `up` itself writes there.
       this.git("status", "--porcelain", "--untracked-files=no", "--", ".", ":!vendor"),
     ]);
     return tracked && commit ? { ...commit, ...(base ? { base } : {}), isDirty: Boolean(uncommitted) } : undefined;

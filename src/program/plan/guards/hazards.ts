@@ -1,4 +1,7 @@
-/** Settings that do harm. A run that would introduce one is refused, and a cluster that already has it must fix or accept it. */
+/**
+ * Finds harmful settings ("hazards"). A run that would introduce one is refused. If the cluster already has one, the
+ * user must fix it or accept it in the stack file.
+ */
 
 import type { ClusterFacts } from "../../../addons/addon.ts";
 import { discoveryPath } from "../../../addons/login.ts";
@@ -32,7 +35,7 @@ export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; 
 
 type WithHazards = Pick<ClusterPlan, "config" | "tolerated">;
 
-/** `acceptRisks` accepts a setting by its path. */
+/** Returns the key in `acceptRisks` that accepts a harmful setting: the setting's path, joined with dashes. */
 const riskName = ({ path }: Problem): string => path.match(/[\w-]+/g)?.join("-") ?? "";
 
 /** Returns the harmful settings that a deployed cluster must fix or accept. */
@@ -53,7 +56,7 @@ export function hazardDecisions(plan: WithHazards, deployed: MaybeObserved | und
  * @param ofNewCluster problems that only a new cluster is refused for
  */
 export function hazardsOf(plan: ClusterPlan, stored: MaybeObserved | undefined, ofNewCluster: Problem[]): Hazard[] {
-  // The state no longer shows which settings a lost cluster had.
+  // Treat a state that was rebuilt for a lost cluster as unknown, because it doesn't show the earlier settings.
   const deployed = stored?.isRebuilt ? undefined : stored;
   const isNew = deployed?.nodes.size === 0;
   return [
@@ -87,7 +90,8 @@ function issuerProblems({ config }: ClusterPlan): Problem[] {
 }
 
 /**
- * Finds harmful patches, but only those of new nodes. The gate compares the other patches with what their nodes run.
+ * Finds harmful patches that only new nodes get. Patches of running nodes are checked during the rollout, which
+ * compares them with the configuration that each node runs.
  */
 function patchHazards({ facts, config }: ClusterPlan, deployed?: MaybeObserved): Hazard[] {
   if (!deployed) return [];

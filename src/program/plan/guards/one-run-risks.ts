@@ -1,6 +1,6 @@
 /**
- * Keys of `acceptRisks` that consent to one run. The state only records a key when a run has succeeded, so an interrupted
- * one can still use it. Pure functions.
+ * Handles the keys of `acceptRisks` that are only valid for one run. A key only counts as used after a successful run,
+ * so an interrupted run can be repeated with it. Pure functions.
  */
 
 import { appsLayoutOf } from "../../../config/downstream.ts";
@@ -9,7 +9,7 @@ import type { GuardSettings } from "../../../config/overrides.ts";
 
 export const layoutRisk = (cluster: string): string => `kustomization-${cluster}`;
 
-/** Returns whether a successful `up` has had the key. @param stored settings of the last one */
+/** Returns whether a successful `up` has already used the key. @param stored the settings of the last such `up` */
 export function isUsedUp(key: string, stored: GuardSettings | undefined): boolean {
   const isStored = stored?.overrides.some(({ setting }) => setting === `acceptRisks.${key}`) ?? false;
   return isStored && !stored?.pendingRisks?.includes(key);

@@ -1,4 +1,7 @@
-/** Finds the risks for which a stack file must choose between the fix and accepting them. Pure functions. */
+/**
+ * Finds the "open decisions": risks that the user must either fix or accept in the stack file before `up` continues.
+ * Pure functions.
+ */
 
 import type { StackFiles } from "../../../config/index.ts";
 import { type Decision, describeDecisions } from "../../../model/decisions.ts";
@@ -34,7 +37,7 @@ export function openDecisions(
   return all.flatMap((find) => find(plan, deployed, guests, clusters));
 }
 
-/** Managed clusters that share an add-on's settings also share its decisions. */
+/** Returns the add-ons' decisions without duplicates, which arise if downstream clusters share an add-on's settings. */
 function addonDecisions({ addons, managed = [] }: ClusterPlan): Decision[] {
   const all = [...addons, ...managed.flatMap((cluster) => cluster.addons)].flatMap(({ decisions = [] }) => decisions);
   return [...new Map(all.map((decision) => [JSON.stringify(decision), decision])).values()];

@@ -1,4 +1,7 @@
-/** The keys of `acceptRisks`. `npm run docs` lists them in docs/guards.md. Pure functions. */
+/**
+ * Lists the keys of `acceptRisks`, with which a stack file accepts a risk. `npm run docs` writes them to
+ * docs/guards.md. Pure functions.
+ */
 import { advisories } from "../../../addons/versions/advisories.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
 
@@ -8,8 +11,9 @@ interface RiskKind {
   /** Completes "accepts that ...". */
   accepts: string;
   /**
-   * Proof that a key is no longer needed: a `plan` with the state, the record of the `up` that it was for, or the
-   * deployed `version`. @default none, because the risk depends on a live system or on other commands
+   * How Orrery can tell that the key is no longer needed. `plan`: the plan no longer has the risk. `up`: a successful
+   * `up` has used the key. `version`: the version in the key is deployed.
+   * @default it can't, because the risk depends on a live system or on other commands
    */
   endsWith?: "plan" | "up" | "version";
   /** @default derived from `key` */
@@ -80,7 +84,7 @@ export const riskKinds: readonly RiskKind[] = [
     key: "upgrade-without-backup-[<cluster>/]<add-on>-<major>-<minor>",
     accepts: "the upgrade to that version starts without a new backup",
     endsWith: "version",
-    // Orrery 2.0 printed it without a version.
+    // Also match keys without a version, which Orrery 2.0 suggested.
     pattern: /^upgrade-without-backup-/,
   },
   {

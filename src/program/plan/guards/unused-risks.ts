@@ -10,7 +10,7 @@ import { isUsedUp } from "./one-run-risks.ts";
 import { riskKindOf, riskKinds } from "./risk-keys.ts";
 import { waitsForVersions } from "./upgrades/known-leaks.ts";
 
-/** @param decisionsOf returns the decisions about a plan, of all kinds that end with the plan */
+/** @param decisionsOf returns the risks that a plan asks the user to accept, for all keys with `endsWith: "plan"` */
 export function unusedRiskWarnings(
   { known, delivered }: Pick<Draft, "known" | "delivered">,
   plan: ClusterPlan,
@@ -20,7 +20,7 @@ export function unusedRiskWarnings(
   let asked: string[] | undefined;
   const isUnneeded = {
     plan: (key: string): boolean => {
-      // A new or recovered cluster does not show yet which settings and versions it keeps.
+      // Don't warn for a new or recovered cluster, or one that waits for versions, because it may still need the key.
       if (!known?.isBootstrapped || known.isRebuilt || waitsForVersions(plan)) return false;
       asked ??= decisionsOf({ ...plan, config: { ...plan.config, acceptRisks: {} } }).flatMap(({ accept }) =>
         Object.keys(accept.set),

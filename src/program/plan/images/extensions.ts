@@ -1,4 +1,7 @@
-/** Selects the extensions of a node: those that the stack files request, if their services can start. Pure functions. */
+/**
+ * Finds the Talos system extensions that the stack files request for a node, but that can't start on it. Pure
+ * functions.
+ */
 
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import type { ClusterFacts, MachineRequirement, NodePlan } from "../../../model/facts.ts";
@@ -34,7 +37,7 @@ export interface ImageContext {
 export interface Blocked {
   extension: string;
   missing: keyof ExtensionNeeds;
-  /** `the kernel module zfs` */
+  /** The missing thing, for messages: `the kernel module zfs`. */
   needs: string;
   /** How to provide what is missing. */
   hint: string;
@@ -57,10 +60,11 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
   const modules = loadedModules(patches);
   const services = [...configuredServices(patches), ...(node.asn === undefined ? [] : [speakerService(facts.release)])];
   const isOwn = (extension: string) => node.metal?.extensions.includes(extension) === true;
-  // The stack file does not describe the hardware of bare-metal machines, which can be VMs of another hypervisor.
+  // The stack file doesn't describe the hardware of bare-metal machines, which can be VMs of another hypervisor. So
+  // assume that a machine has the hardware for the extensions in its own entry.
   const has = (hardware: string, extension: string) => {
     if (hardware !== nvidiaGpu) return node.metal ? isOwn(extension) : hardware === qemuGuest;
-    // Nor does it describe the devices of an imported VM.
+    // Nor does it describe the devices of an imported VM, so a loaded nvidia module counts as a GPU too.
     if (node.metal || node.vm?.isImported) return isOwn(extension) || modules.includes("nvidia");
     return hasNvidiaDevice(pciMappingsOf(node), shared.proxmox);
   };
@@ -68,7 +72,7 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
     const path = pathOf(extension, config, node);
     if (hardware && !has(hardware, extension)) {
       const hint = hardware === nvidiaGpu ? "pass one through with gpu or pciDevices" : "remove the extension";
-      // A pool of control planes can contain VMs and bare-metal machines.
+      // Without a path, this is no error. Bare metal gets none, because it can share its pool's extensions with VMs.
       return { extension, missing: "hardware", needs: hardware, hint, ...(node.metal ? {} : { path }) };
     }
     if (module && !modules.includes(module)) {
@@ -78,7 +82,8 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
     }
     if (file && !etcFiles(patches).includes(file)) {
       const hint = `add a patch with kind: EtcFileConfig and name: ${file}, or add the extension to \`excludedExtensions\``;
-      // Always an error: earlier Talos versions need no file, so an upgrade would remove the extension from under its volumes.
+      // Always give a path, which makes this an error. Earlier Talos versions need no file, so an upgrade would
+      // otherwise drop the extension while its volumes are in use.
       const source = path ?? (config.nodes?.extensions?.includes(extension) ? "nodes.extensions" : "release");
       return { extension, missing: "file", needs: `the file /etc/${file}`, hint, path: source };
     }
@@ -94,7 +99,7 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
  */
 function pathOf(extension: string, config: ClusterConfig, node: NodePlan): string | undefined {
   const layer = settingsLayers(config, node).findLast(({ settings }) => settings.extensions?.includes(extension));
-  // No extension can be left out of an own installer.
+  // With a custom installer, extensions of `nodes` are required too, because Orrery can't leave them out of it.
   if (!layer || (layer.path === "nodes" && !node.settings.installer)) return undefined;
   return `${layer.path}.extensions[${layer.settings.extensions?.indexOf(extension)}]`;
 }

@@ -93,8 +93,8 @@ function repeatedInstallers({ config, facts }: ImageContext, nodes: readonly Nod
 }
 
 /**
- * Returns whether a node runs this image, and was installed before extensions were checked. Another image would reboot it,
- * so it keeps this one until its next upgrade.
+ * Returns whether a node already runs this image, and was installed before Orrery checked whether extensions can start.
+ * Another image would reboot the node, so it keeps this one until its next upgrade.
  */
 function isInstalledUnchecked(node: NodePlan, release: Release, deployed?: Deployed): boolean {
   const { address, image } = deployed?.nodes.get(node.name) ?? {};
@@ -113,7 +113,7 @@ function keptTexts(blocked: readonly Blocked[]): string[] {
   );
 }
 
-/** Missing hardware and networks without BGP need no warning, because nothing can use the extension there. */
+/** Warns about omitted extensions, except for missing hardware and the BGP daemon, which nothing could use there. */
 function omittedTexts(blocked: readonly Blocked[], release: Release): string[] {
   return blocked
     .filter(({ missing, extension }) => missing !== "hardware" && !isSpeaker(extension, release))

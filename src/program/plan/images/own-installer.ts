@@ -11,7 +11,7 @@ import { machineOf } from "./variants.ts";
 
 const talosVersion = /(?<![\d.])1\.\d+\.\d+(-(alpha|beta|rc)\.\d+)?/g;
 
-/** Returns the reference of a node's own installer; undefined if it has none. */
+/** Returns the image reference of a node's custom installer; undefined if it has none. */
 export function ownInstallerOf({ talos }: Release, { settings }: NodePlan): Pick<NodeImage, "installer"> | undefined {
   if (!settings.installer) return undefined;
   const image = typeof settings.installer === "string" ? settings.installer : settings.installer.image;

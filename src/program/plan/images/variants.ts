@@ -1,4 +1,7 @@
-/** Secure Boot and overlays of a node. Pure functions. */
+/**
+ * Plans and checks Secure Boot and the overlay (the boot files for a single-board computer) of a node's image. Pure
+ * functions.
+ */
 
 import { type MetalNode, type Problem, problemIf, type Release } from "../../../config/index.ts";
 import { describeSetting } from "../../../model/answers.ts";
@@ -50,7 +53,8 @@ export function variantProblems(context: ImageContext, node: NodePlan): Problem[
 }
 
 /**
- * Talos seals a key to the public key that signs the measurements of the boot, which only images for Secure Boot contain.
+ * Refuses TPM disk encryption without Secure Boot. Talos seals the disk key to the public key that signs the boot
+ * measurements, and only images for Secure Boot contain that key.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/pkg/secureboot/tpm2/seal.go.
  */
 function tpmProblems({ facts, config }: ImageContext, node: NodePlan): Problem[] {

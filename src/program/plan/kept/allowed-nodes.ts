@@ -1,6 +1,6 @@
 /**
- * A deployed default-deny policy may allow traffic from other nodes, and thus the external requests that they forward.
- * Removing that rule can cut off traffic, so it needs a decision.
+ * Keeps the rule with which a deployed default-deny policy allows traffic from other nodes, and thus the external
+ * requests that they forward. Removing it can cut off traffic, so the user must choose in the stack file.
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
@@ -13,7 +13,7 @@ import type { DownstreamPlace } from "./warnings.ts";
 
 const addon = "network-policies";
 
-/** Keeps allowing those nodes until the stack file decides. @param cluster its name */
+/** Keeps allowing those nodes, and asks the user to choose, until the stack file has the setting. */
 export function withAllowedNodes(
   addons: AddonPlan[],
   config: Pick<ClusterConfig, "addons">,

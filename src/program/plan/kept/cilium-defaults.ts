@@ -1,4 +1,7 @@
-/** Gives Cilium the value `upgradeCompatibility` from its first minor upgrade on. The deployed values are its record. */
+/**
+ * Sets Cilium's Helm value `upgradeCompatibility` from its first minor upgrade on. Later runs read it from the deployed
+ * values and keep it.
+ */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { deployedValue } from "../../../addons/delivery/deployed-values.ts";
 import { chartVersionIn } from "../../../addons/delivery/release-inputs.ts";
@@ -12,7 +15,7 @@ import { type DownstreamPlace, withKeptWarnings } from "./warnings.ts";
 const name = "cilium";
 const key = "upgradeCompatibility";
 
-/** @param finished the version of the last successful `up`, for a release that a refresh has dropped */
+/** @param finished Cilium's version after the last successful `up`, in case a refresh has dropped its Helm release */
 export function withCiliumDefaults(
   addons: AddonPlan[],
   delivered: Delivered,

@@ -9,7 +9,7 @@ export function deployedObjects(
   cluster: string,
   downstream: Pick<DownstreamPlace, "name"> | undefined,
 ): Objects {
-  // A shared template says nothing about a cluster that it does not select yet.
+  // A template can be shared between downstream clusters, so ignore it if it doesn't select this cluster yet.
   const showsClusters = all.some(({ kind }) => kind === "Cluster" || kind === "TenantCluster");
   if (downstream && showsClusters && !deliveredAddons(cluster, all).includes(addon)) return [];
   const templates = objectsOfAddon(all, { addon, cluster: downstream?.name }, "-objects");

@@ -17,7 +17,7 @@ import { type DownstreamPlace, withKeptWarnings } from "./warnings.ts";
 
 const addon = "envoy-gateway";
 
-/** @param cluster its name */
+/** @param cluster name of the cluster that gets the add-ons */
 export function withDeployedListeners(
   addons: AddonPlan[],
   config: Pick<ClusterConfig, "addons">,
@@ -25,7 +25,7 @@ export function withDeployedListeners(
   { cluster, downstream }: { cluster: string; downstream?: DownstreamPlace },
 ): AddonPlan[] {
   const settings = valueAt(config.addons, [addon, "settings", "gateway"]);
-  // Gateways in the add-on's manifests come after its own.
+  // Take the first Gateway, which is the add-on's own. Those from the user's `manifests` follow it.
   const gateway = addons.find(({ name }) => name === addon)?.objects.find(isGateway);
   if (!settings || !gateway) return addons;
   const { name, namespace } = gateway.metadata;
@@ -37,7 +37,7 @@ export function withDeployedListeners(
   if (!planned || !deployed?.length) return addons;
 
   const named = withNames(planned, (valueAt(settings, ["listenerNames"]) ?? {}) as ListenerNames, deployed);
-  // A template has placeholders in its hostnames, but the same order.
+  // Match listeners by position, because a template for downstream clusters has placeholders in its hostnames.
   const renamed = (object: KubernetesObject): KubernetesObject => {
     const listeners = listenersOf(object).map((each, index) => ({ ...each, name: named[index]?.name }));
     return { ...object, spec: { ...(object.spec as object), listeners } };

@@ -1,4 +1,7 @@
-/** A deployed Spegel keeps its login, or the lack of one, until `settings.login` decides. Pure functions. */
+/**
+ * Keeps a deployed Spegel (the peer-to-peer image mirror) with or without its login, until the stack file sets
+ * `settings.login`. Pure functions.
+ */
 
 import { openSpegelRisk } from "../../../addons/plan/spegel-login.ts";
 import { loginSecret } from "../../../catalogue/spegel.ts";
@@ -17,7 +20,10 @@ interface Place {
   getsSecrets?: boolean;
 }
 
-/** Returns the settings to plan the add-ons with. Decisions must use those of the stack file. */
+/**
+ * Returns the settings to plan the add-ons with, in which Spegel's key in `acceptRisks` says whether it runs without a
+ * login. The check for unaccepted risks must not use this copy, because the user hasn't set that key.
+ */
 export function withDeployedLogin(
   config: ClusterConfig,
   delivered: Delivered,
@@ -41,7 +47,7 @@ function runsOpen(
 ): boolean | undefined {
   const { values } = (cluster ? downstreamChart(delivered(), cluster, addon) : chartIn(delivered(), { addon })) ?? {};
   if (values) return values.basicAuthSecretName === loginSecret ? false : !values.basicAuthSecretName || undefined;
-  // Only Git, or a cluster that was lost, has the values.
+  // The state lacks Spegel's values, because they come from Git or the cluster was lost. Use the stack outputs instead.
   const {
     addons = [],
     downstream,
@@ -51,7 +57,8 @@ function runsOpen(
     downstream?: { clusters?: string[] };
     orreryFixes?: string[];
   };
-  // Since this fix, the stack file of an open Spegel has accepted the risk.
+  // Since Orrery's fix `privateImages`, Spegel can only be deployed without a login if the stack file accepts that
+  // risk. So if the cluster has the fix, the stack file already gives the right answer.
   if (orreryFixes?.includes("privateImages")) return undefined;
   return (cluster ? downstream?.clusters?.includes(cluster) : addons.some(({ name }) => name === addon)) || undefined;
 }

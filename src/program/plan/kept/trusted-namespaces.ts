@@ -1,6 +1,6 @@
 /**
- * A deployed default-deny policy may trust the namespaces of custom add-ons. Removing that trust can cut off their
- * traffic, so it needs a decision.
+ * Keeps the namespaces of custom add-ons that a deployed default-deny policy trusts. Removing that trust can cut off
+ * their traffic, so the user must choose in the stack file.
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
@@ -14,7 +14,7 @@ import type { DownstreamPlace } from "./warnings.ts";
 
 const addon = "network-policies";
 
-/** Keeps trusting those namespaces until the stack file sets `trusted`. @param cluster its name */
+/** Keeps trusting those namespaces, and asks the user to choose, until the stack file sets `trusted`. */
 export function withTrustedNamespaces(
   addons: AddonPlan[],
   config: Pick<ClusterConfig, "addons">,
@@ -26,7 +26,7 @@ export function withTrustedNamespaces(
   const deployed = deployedObjects(delivered(), addon, cluster, downstream);
   const namespacesIn: (objects: Objects) => string[] | undefined =
     trustedNamespaces(deployed) && trustedNamespaces(planned) ? trustedNamespaces : exemptNamespaces;
-  // Without rules for ingress, a namespace that was listed in `exempt` looks the same, so the decision includes it.
+  // Without ingress rules, a namespace from `exempt` looks like a trusted one, so the user is asked about it too.
   const lost = (namespacesIn(deployed) ?? []).filter(
     (name) => !namespacesIn(planned)?.includes(name) && addons.some(({ namespace }) => namespace.name === name),
   );

@@ -24,7 +24,7 @@ export function externalProblems(network: ExternalNetwork, shares: NodeShares, h
     ...named(network, "podSubnets").flatMap((pods) => podProblems(pods, shares[pods.range.family])),
     ...named(network, "serviceSubnets").flatMap(serviceProblems),
   ];
-  // All other values are compared with the node subnets.
+  // Stop at wrong node subnets, because the checks below compare with them and would only add noise.
   const ofSubnets = nodeSubnetProblems(network);
   if (ofSubnets.length > 0) return [...ofSubnets, ...problems];
   return [
@@ -37,7 +37,9 @@ export function externalProblems(network: ExternalNetwork, shares: NodeShares, h
   ];
 }
 
-/** If neither a gateway nor the VIP is in the node subnets, the subnet is more likely wrong than both of them. */
+/**
+ * Blames the node subnets if they contain neither the gateway nor the VIP, because one mistake is likelier than two.
+ */
 function nodeSubnetProblems(network: ExternalNetwork): Problem[] {
   const { vip, gateways, nodeSubnets } = network;
   const gateway = vip && gateways.find((address) => familyOf(address) === familyOf(vip));
@@ -53,7 +55,7 @@ function nodeSubnetProblems(network: ExternalNetwork): Problem[] {
 
 /**
  * Returns ranges of one cluster that overlap. Load balancers can be in a node subnet, where they are announced.
- * @param reported problems, whose ranges are not compared
+ * @param reported problems that are already known; their ranges are not compared again
  */
 function overlapProblems(network: ExternalNetwork, reported: readonly Problem[]): Problem[] {
   const nodes = named(network, "nodeSubnets");
@@ -88,8 +90,9 @@ function named(
 }
 
 /**
- * Pods and services can have a second family that the nodes lack: the API server only compares its address with the first range
- * of the services, and Talos needs one address for the kubelet. Cilium only starts with IPv4 if its node has such an address.
+ * Checks that the lists have the address families of the node subnets. Pods and services may have a second family that
+ * the nodes lack: the API server only compares its address with the first Service range, and Talos needs one address
+ * for the kubelet. That family can't be IPv4 with Cilium, which then needs an IPv4 address on its node.
  * Sources: `validatePublicIPServiceClusterIPRangeIPFamilies` of kube-apiserver; github.com/siderolabs/talos, v1.14.1:
  * internal/app/machined/pkg/controllers/k8s/nodeip.go; github.com/cilium/cilium/pull/40143 and /issues/21538.
  */
@@ -150,8 +153,8 @@ function gatewayProblems(network: ExternalNetwork): Problem[] {
 }
 
 /**
- * A service with the gateway's address would respond to requests for the gateway, and all nodes would lose their
- * external connections.
+ * Refuses a load balancer range that contains a gateway. A service with that address would answer in place of the
+ * gateway, and all nodes would lose their external connections.
  */
 function balancerProblems(network: ExternalNetwork): Problem[] {
   return named(network, "loadBalancerRanges").flatMap(({ path, range }) => {
@@ -175,7 +178,7 @@ function vipProblems(network: ExternalNetwork & { vip: string }): Problem[] {
   if (gateway)
     return [{ path, value: network.vip, message: "is the address of the gateway", allowed: "a free address" }];
   const taken = network.loadBalancerRanges.find((cidr) => contains(parseRange(cidr), vip));
-  // A range that also contains the gateway is reported itself.
+  // Skip a range that also contains a gateway, because `balancerProblems` reports it.
   if (!taken || network.gateways.some((address) => contains(parseRange(taken), parseRange(address)))) return [];
   return [{ path, value: network.vip, message: `is in the load-balancer range ${taken}`, allowed: "a free address" }];
 }
@@ -210,7 +213,9 @@ function subnetFor(network: ExternalNetwork, address: string): Range | undefined
   return network.nodeSubnets.map(parseRange).find(({ family }) => family === familyOf(address));
 }
 
-/** @param share prefix length of each node's range. The controller manager can count up to 16 bits of them */
+/**
+ * @param share prefix length of each node's range. The controller manager allows at most 16 bits more than the prefix
+ */
 function podProblems({ path, range }: Named, share: number): Problem[] {
   if (range.prefixLength <= share && range.prefixLength >= share - 16) return [];
   const allowed = `/${share - 16} to /${share}, because each node gets a /${share}`;

@@ -10,16 +10,16 @@ import { plannedOnce } from "../site.ts";
 
 type RangeKey = "podSubnets" | "serviceSubnets";
 
-/** The user's own BGP advertisements can include cluster IPs. */
+/** The Helm value for the user's own BGP advertisements. They can include cluster IPs, so it routes Services too. */
 const ownBgp = "bgpControlPlane.enabled";
 
 /** Returns the keys of the ranges that other clusters can use too, if those don't route theirs either. */
 export function internalRanges(stack: string, config: ClusterConfig, shared: SharedConfig): RangeKey[] {
-  // Orrery doesn't know what another network plugin announces.
+  // Treat both ranges as internal with another network plugin, because Orrery doesn't know what it announces.
   if (hasOtherCni(config)) return ["podSubnets", "serviceSubnets"];
   const edits = routingEdits(stack, config, shared);
   if (edits.some(({ routesServices }) => routesServices)) return [];
-  // In the other modes, the hosts or the router have routes and firewall rules for the pods.
+  // Pods are only internal in mode `external`. In the others, the hosts or the router have routes and rules for them.
   return config.network.mode === "external" && edits.length === 0
     ? ["podSubnets", "serviceSubnets"]
     : ["serviceSubnets"];

@@ -18,7 +18,7 @@ export function withoutRangeEffects(
   ofNetwork: readonly Problem[],
   config: ClusterConfig,
 ): Problem[] {
-  // The schema has reported an invalid entry. Without it, its list seems to lack an address family.
+  // If the schema has dropped an invalid entry, its list seems to lack an address family, so skip the comparisons.
   const isIncomplete = omittedEntries(config).some((path) => /^network\.(\w+Subnets|gateways)\[/.test(path));
   const hasWrongSubnet = isIncomplete || ofNetwork.some(({ path }) => nodeSubnetPath.test(path));
   return problems.filter(({ file, path }, index) => {

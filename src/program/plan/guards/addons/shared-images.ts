@@ -1,8 +1,8 @@
 /**
- * Asks before Spegel gives private images to those who can't pull them. Orrery cannot know which images pods pull with
- * `imagePullSecrets`, and no value of the chart hides them for certain: its filters only match the name in the request,
- * so a layer is served by its digest under any allowed name. A login stops direct requests, but containerd sends it with
- * the pulls of every pod. Pure functions.
+ * Asks the user to fix or accept the risk that Spegel, the peer-to-peer image mirror, serves private images to clients
+ * that can't pull them. Orrery cannot know which images pods pull with `imagePullSecrets`, and no chart value reliably
+ * hides them: Spegel's filters only match the name in the request, so a layer is served by its digest under any allowed
+ * name. A login stops direct requests, but containerd sends it with the pulls of every pod. Pure functions.
  * Source: github.com/spegel-org/spegel, v0.7.4: pkg/registry/registry.go (`registryHandler`), pkg/oci/containerd.go.
  */
 
@@ -29,7 +29,7 @@ export function sharedImageDecisions(plan: ClusterPlan): Decision[] {
   const needsOperator = open.some(({ child }) => child) && !addons.some(({ name }) => name === "external-secrets");
   const login = {
     set: Object.fromEntries([
-      // The values of the stack file take precedence over those for the login.
+      // If the stack file sets `basicAuthSecretName` itself, it would override the login, so suggest disabling Spegel.
       ...open.map((each) =>
         each.secret === undefined ? [`${each.path}.spegel.settings.login`, true] : disabled(each),
       ),

@@ -1,4 +1,4 @@
-/** Which addresses of a deployed cluster can change in one `up`. Pure functions. */
+/** Checks which addresses of a deployed cluster can change in one `up`. Pure functions. */
 import { type ClusterConfig, type Problem, problemIf } from "../../../../config/index.ts";
 import { hostOfEndpoint } from "../../../../model/endpoint.ts";
 import type { AddressPlan, ClusterFacts, NodePlan } from "../../../../model/facts.ts";
@@ -51,7 +51,7 @@ export function addressChangeProblems(deployed: MaybeObserved, config: ClusterCo
   ];
 }
 
-/** Returns what the preview and `up` announce. */
+/** Returns warnings about the nodes that move to another address, and about a new endpoint. */
 export function addressChangeWarnings(deployed: MaybeObserved, { addresses, nodes }: ClusterFacts): string[] {
   const moves = movesOf(deployed, nodes).map(
     ({ node, from, to }) => `${node.name} moves from ${from} to ${to}, with a drain and a reboot`,
@@ -74,7 +74,10 @@ function movesOf(deployed: MaybeObserved, nodes: readonly NodePlan[]): Move[] {
   });
 }
 
-/** Returns false if the machine with the recorded address is gone: it was reset, or its VM was deleted or created again. */
+/**
+ * Returns false if the machine that had the address in the state is gone: it was reset, or its VM was deleted or
+ * created again.
+ */
 function isRunningAt({ vmId, isMetal, isReset, bootAddresses = [] }: ObservedNode, planned?: NodePlan): boolean {
   if (vmId === undefined) return isMetal !== false && !isReset;
   return !bootAddresses.includes(planned?.addresses[0] ?? "");
@@ -94,8 +97,8 @@ function subnetProblem({ mode, nodeSubnets }: AddressPlan, [first]: { name: stri
 }
 
 /**
- * Refuses to revert a move that an interrupted run has already made. The engine would see no change, and the node's
- * real address would no longer be recorded anywhere.
+ * Refuses to revert an address change that an interrupted run has already made. Pulumi would see no change, and the
+ * node's real address would no longer be stored anywhere.
  */
 function unfinishedProblems(deployed: MaybeObserved, nodes: readonly NodePlan[]): Problem[] {
   return [...deployed.nodes].flatMap(([name, { hasMoved, nextAddress }]) =>
@@ -141,8 +144,8 @@ function moveProblem(
 }
 
 /**
- * Refuses a `maintenanceAddress` that a running node has, because the provider would send that node the new node's
- * configuration.
+ * Refuses a `maintenanceAddress` that a running node has, because Pulumi's Talos provider would send that node the new
+ * node's configuration.
  */
 function bootAddressProblems(
   { name, metal, suffix, addresses }: NodePlan,
@@ -181,7 +184,7 @@ function vipProblems(deployed: MaybeObserved, config: ClusterConfig, { addresses
   const isVirtual = !hasNoVip && !nodes.some((node) => node.addresses.includes(vip));
   const owner = isVirtual && ownerOf(deployed, vip);
   const at = { path: "network.vip", value: vip };
-  // If the endpoint is a DNS name, the VIP can change while the endpoint stays the same.
+  // Check this even if the endpoint stays the same: if it is a DNS name, the VIP can change without it.
   const taken = problemIf(owner, { ...at, message: `is still the address of ${owner}`, allowed: "a free address" });
   if (!hasNewEndpoint(deployed, addresses)) return taken;
   const old = hostOfEndpoint(deployed.endpoint ?? "");

@@ -1,4 +1,4 @@
-/** Keeps the network plugin of a running cluster. Pure functions. */
+/** Refuses changes that would remove or replace the network plugin (CNI) of a running cluster. Pure functions. */
 
 import type { AddonPlan, KubernetesObject } from "../../../../addons/addon.ts";
 import { addonOfResource, objectResourceName } from "../../../../addons/delivery/object-names.ts";
@@ -22,8 +22,8 @@ const changeHint = "to change the plugin, set allowNetworkPluginChange: true";
 const handOverPatch = "{ cluster: { network: { cni: { name: none } }, proxy: { disabled: true } } }";
 
 /**
- * Returns changes from or to Orrery's Cilium that would start a second network plugin. The gate finds changes between
- * other plugins, which only the nodes know.
+ * Returns changes from or to Orrery's Cilium that would start a second network plugin. Changes between other plugins
+ * are only found during the rollout, from the configuration that the nodes run.
  */
 export function networkPluginProblems(deployed: Deployed, config: ClusterConfig, nodes: NodePlan[]): Problem[] {
   if (config.allowNetworkPluginChange || !deployed.isBootstrapped) return [];
@@ -61,7 +61,7 @@ export function networkPluginProblems(deployed: Deployed, config: ClusterConfig,
   });
 }
 
-/** Returns the charts and workloads of an own network plugin that the run would delete. */
+/** Refuses to delete the charts and workloads of a network plugin that the user has defined as an add-on. */
 export function uninstalledPluginProblems(
   deployed: Deployed,
   config: ClusterConfig,
@@ -111,7 +111,10 @@ export function uninstalledChartProblems(
     .map(runningChartProblem);
 }
 
-/** Returns the own charts that the run would uninstall, if only their workloads show whether they are the network plugin. */
+/**
+ * Returns the user-defined charts that the run would uninstall, and that may be the network plugin. Only their running
+ * workloads can tell.
+ */
 export function possiblePlugins(
   deployed: Deployed,
   config: ClusterConfig,

@@ -3,8 +3,9 @@ import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
 /**
- * Asks for a primary exit node. SNAT and the firewall track connections on one host, so replies must use the same exit
- * node. There is no default even for a new cluster, because the router's next hop must be that host.
+ * Asks the user to set a primary exit node for the SDN zone, or to accept the risk. SNAT and the firewall track
+ * connections on one host, so replies must use the same exit node. There is no default even for a new cluster, because
+ * the router's next hop must be that host.
  */
 export function exitNodeDecisions({ config, shared, facts }: ClusterPlan): Decision[] {
   const { exitNodes = [], primaryExitNode } = shared.sdn ?? {};

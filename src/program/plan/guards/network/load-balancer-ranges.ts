@@ -7,7 +7,7 @@ import { contains, nthAddress, parseRange } from "../../../../model/ranges.ts";
 
 /**
  * Finds load balancer ranges that include the network or broadcast address of a node subnet.
- * Cilium leaves out both ends of a prefix with more than two addresses, but not those of a span.
+ * A CIDR with more than two addresses is skipped, because Cilium omits both its ends. It doesn't for `first-last`.
  */
 export function balancerEdgeHazards(
   { addresses }: Pick<ClusterFacts, "addresses">,

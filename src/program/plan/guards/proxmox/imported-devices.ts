@@ -1,4 +1,7 @@
-/** Devices of imported VMs that differ from the stack file, or that the provider cannot keep. Pure functions. */
+/**
+ * Checks for devices of imported VMs that differ from the stack file, or that Pulumi's Proxmox VE provider cannot keep.
+ * Pure functions.
+ */
 import { cli, correctionHint, settingsPlace } from "../../../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../../../config/index.ts";
 import { forAllNodes } from "../../../../config/problems.ts";

@@ -1,4 +1,4 @@
-/** PCI devices that a node cannot get yet. Pure functions. */
+/** Checks for PCI devices that a node cannot get yet, because a node that is being removed still has them. */
 
 import {
   type ClusterConfig,

@@ -1,4 +1,7 @@
-/** Reports what needs hosts of one Proxmox cluster. Paths are relative to `orrery:cluster`. Pure functions. */
+/**
+ * Refuses changes and settings that only work if the hosts are in one Proxmox cluster. Paths are relative to
+ * `orrery:cluster`. Pure functions.
+ */
 import { groupOf, hostGroups, migrationObstacle, separation } from "../../../../config/host-groups.ts";
 import { type ClusterConfig, type Problem, problemIf, type SharedConfig } from "../../../../config/index.ts";
 import type { Deployed, NodePlan } from "../../../../model/facts.ts";
@@ -10,7 +13,8 @@ type Proxmox = SharedConfig["proxmox"];
 
 /**
  * Refuses to move a VM between hosts that cannot migrate it.
- * @param groups which also know the hosts that have left the stack file. @default only those of the file count
+ * @param groups the hosts by API endpoint, including hosts that have left the stack file. @default only the hosts in
+ * the file count
  */
 export function moveProblems(
   nodes: readonly NodePlan[],

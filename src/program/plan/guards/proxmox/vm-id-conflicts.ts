@@ -17,7 +17,7 @@ export interface Guest {
   vmId: number;
   name: string;
   host: string;
-  /** The node whose VM it is proven to be. @default none, or it was not checked */
+  /** The node that this VM is proven to belong to. @default none, or it was not checked */
   node?: string;
   /** @default none */
   tags?: string[];
@@ -53,7 +53,7 @@ export function nodesWithVms(config: ClusterConfig, clusterName: string, guests:
  * Returns planned VM IDs that are already used, and planned VMs that exist although the state is empty. Paths are
  * relative to `orrery:cluster`.
  * @param deployed the deployed cluster; if undefined, VMs are not compared with the state
- * @param server @default all hosts are in one group
+ * @param server tells which hosts share an API endpoint. @default all hosts do
  */
 export function takenVmProblems(
   nodes: NodePlan[],
@@ -74,7 +74,7 @@ export function takenVmProblems(
   const resemblesNode = ({ name, derivedName }: NodePlan, guest: Guest) =>
     guest.node === name ||
     (hasName(name, guest) && (derivedName === undefined || guest.tags?.includes(clusterName) === true));
-  // An empty state has no VMs. The names count, because the cluster ID in the stack file may have changed as well.
+  // Look for VMs that an empty state doesn't know. Compare names, because the cluster ID may have changed as well.
   const unknown =
     deployed && !deployed.hasSecrets && !deployed.isRebuilt
       ? nodes.filter((node) => node.vm && guests.some((guest) => resemblesNode(node, guest)))
@@ -89,22 +89,23 @@ export function takenVmProblems(
   return nodes.flatMap((node): Problem[] => {
     const { name, vm } = node;
     if (!vm) return [];
-    // Each group can have a guest with the ID. The provider would take over that of the planned group.
+    // Separate Proxmox clusters can each have a guest with the ID. Prefer the one that shares the planned host's
+    // endpoint, because Pulumi's provider would take that one over.
     const all = byId.get(vm.vmId) ?? [];
     const guest = all.find(({ host }) => !separation(server, [host, vm.host])) ?? all[0];
-    // A deployed node that would get another VM ID is reported with its pool.
+    // Skip a deployed node, because a change of its VM ID is reported by the check of immutable settings.
     if (!guest || guest.node === name || deployed?.nodes.get(name)?.vmId !== undefined) return [];
-    // Without the state, such a VM can be the deployed one.
+    // If the state is unknown, accept a VM with the node's name, because it can be the node's own.
     if (!deployed && hasName(name, guest)) return [];
     const problem = {
       path: ids.get(name)?.path ?? "id",
       value: vm.vmId,
       message: `the VM ID of ${name} is used by the ${guest.kind} "${guest.name}" on host ${guest.host}`,
     };
-    // The ID of a deployed node is reported as a change of that node.
+    // Skip a VM of another deployed node of this cluster, because the conflict is reported as a change of that node.
     if (deployed?.nodes.get(guest.name)?.vmId === vm.vmId) return [];
     if (ids.get(name)?.isOwn) return [{ ...problem, allowed: "an unused VM ID" }];
-    // A deployed cluster keeps its ID.
+    // Don't suggest another cluster ID to a deployed cluster, which can't change it.
     const id = deployed?.nodes.size ? "" : "another ID for the cluster, or ";
     return [
       {
@@ -124,7 +125,7 @@ export function unknownVms(nodes: NodePlan[], guests: Guest[], deployed: Deploye
   });
 }
 
-/** Returns warnings for VMs that are in the state but on no host. The engine only detects this with a refresh. */
+/** Returns warnings for VMs that are in the state but on no host. Pulumi only detects this with a refresh. */
 export function lostVmWarnings(nodes: NodePlan[], guests: Guest[], deployed: Deployed, stack: string): string[] {
   const existing = new Set(guests.map(({ vmId }) => vmId));
   return nodes.flatMap(({ name, vm }) =>

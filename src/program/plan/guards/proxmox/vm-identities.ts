@@ -1,4 +1,4 @@
-/** Names, VM IDs and MAC addresses that deployed VMs keep. Pure functions. */
+/** Refuses changes to the names, VM IDs and MAC addresses of deployed VMs. Pure functions. */
 import type { ClusterConfig, Problem } from "../../../../config/index.ts";
 import { vmId } from "../../../../model/addressing.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../../../model/facts.ts";
@@ -6,7 +6,10 @@ import { addAgainHint, removalSteps } from "../../../../model/removal-hints.ts";
 import { overrideOf } from "../../../../talos/nodes/node-identities.ts";
 import { overrideKey } from "../../../../talos/nodes/node-settings.ts";
 
-/** Returns the cluster ID and suffix of a deployed node. Before they were recorded, all VM IDs were derived from them. */
+/**
+ * Returns the cluster ID and the suffix (the node's number in its cluster) of a deployed node. Older states don't store
+ * them, so they are derived from the VM ID, which was always `id * 1000 + suffix` then.
+ */
 export function numberOf({ number, vmId: id }: DeployedNode): DeployedNode["number"] {
   return number ?? (id === undefined ? undefined : { clusterId: Math.floor(id / 1000), suffix: id % 1000 });
 }
@@ -33,9 +36,10 @@ function changeProblem(node: NodePlan, before: DeployedNode, config: ClusterConf
   const number = numberOf(before);
   const hint = addAgainHint(node.role);
   if (before.vmId === undefined || !number) return undefined;
-  // Without a recorded suffix, a custom VM ID says nothing about the suffix.
+  // If the state has no suffix, it was guessed from the VM ID, so trust a mismatch only if the VM ID changes too.
   if (number.suffix !== suffix && (before.number || before.vmId !== vm?.vmId)) {
-    // A node with a derived name only gets another suffix if its pool's `firstSuffix` changes.
+    // A node with a derived name only gets another suffix if its pool's `firstSuffix` changes, which is reported with
+    // that setting.
     if (node.derivedName === undefined) return undefined;
     const message = `${name} is deployed with the suffix ${number.suffix}, and cannot become the node with the suffix ${suffix}`;
     return { path: `${at}.name`, value: name, message, hint };

@@ -1,4 +1,7 @@
-/** Settings that a deployed cluster keeps: changing them would replace or delete its machines. Pure functions. */
+/**
+ * Refuses changes to settings that would replace or delete the machines of a deployed cluster. One of them is a node's
+ * suffix: its number in the cluster, from which its VM ID and addresses follow. Pure functions.
+ */
 
 import { downstreamData } from "../../../../addons/plan/lost-volumes.ts";
 import { cli } from "../../../../config/command-name.ts";
@@ -117,13 +120,13 @@ function movedNodes({ nodes }: Deployed, members: ReadonlyMap<string, Member>, p
   });
 }
 
-/** The suffix also determines the addresses of additional network devices, and the node's ASN. */
+/** Compares suffixes even if the VM ID stays, because they also determine additional addresses and the node's ASN. */
 function hasOtherSuffix({ vmId, number }: DeployedNode, { suffix }: NodePlan): boolean {
   return vmId !== undefined && number !== undefined && number.suffix !== suffix;
 }
 
 function isOtherMachine(before: DeployedNode, { vm }: NodePlan): boolean {
-  // If a node has lost its VM, the state only contains its configuration.
+  // A node without a VM ID in the state is either bare metal or has lost its VM, so check `isMetal`.
   return before.vmId === undefined ? before.isMetal === true && vm !== undefined : before.vmId !== vm?.vmId;
 }
 
@@ -164,18 +167,18 @@ function idOf(node: DeployedNode, { network }: ClusterConfig): number | undefine
 function movedProblem({ node, member, before }: MovedNode): Problem | undefined {
   const { name, role, vm, suffix } = node;
   const hint = addAgainHint(before.role ?? role);
-  // A control plane would stop its etcd without leaving the other members.
+  // Refuse another role, because a control plane node would stop its etcd without leaving the etcd cluster.
   if (before.role !== undefined && before.role !== role) {
     const message = `${name} is deployed as a ${before.role} and cannot change its role in one step`;
     return { path: member.path.replace(/suffix$/, "role"), value: role, message, allowed: before.role, hint };
   }
-  // A bare-metal machine would keep running with the address of the VM.
+  // Refuse a switch between VM and bare metal, because the old machine would keep running with the same address.
   if (isOtherMachine(before, node) && (before.vmId === undefined || !vm)) {
     const [old, next] = vm ? ["a bare-metal machine", "a VM"] : [`VM ${before.vmId}`, "a bare-metal machine"];
     return { path: member.path, message: `${name} is deployed as ${old} and cannot become ${next} in one step`, hint };
   }
   if (before.vmId !== undefined && (before.vmId !== vm?.vmId || hasOtherSuffix(before, node))) {
-    // The number after the name of the pool: 3 for `lunawk03`.
+    // Derive the pool's first suffix from the number after the pool's name: 3 for `lunawk03`.
     const first =
       suffix -
       Number(name.slice(name.lastIndexOf(member.pool, name.length - 2 - member.pool.length) + member.pool.length)) +
@@ -193,7 +196,7 @@ function movedProblem({ node, member, before }: MovedNode): Problem | undefined 
 
 export function removedClusterProblems({ urns }: Deployed, config: ClusterConfig): Problem[] {
   const kept = Object.keys(config.downstream?.clusters ?? {});
-  // The `Cluster` or `TenantCluster` of each.
+  // Matches the URN of a downstream cluster's `Cluster` or `TenantCluster` object, and captures the cluster's name.
   const resource = /DownstreamClusters\$kubernetes:[^:]+:(?:Tenant)?Cluster::.+?-(?:tenant)?cluster-(.+)$/;
   return [...new Set(urns.flatMap((urn) => resource.exec(urn)?.[1] ?? []))]
     .filter((name) => !kept.includes(name) && !config.allowDataLoss.includes(downstreamData(name)))

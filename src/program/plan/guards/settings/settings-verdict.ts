@@ -11,7 +11,10 @@ export function settingsRefusal(stack: string, problems: Problem[]): Finding[] {
   return refusals(new ConfigError(locate(problems, stackFileName(stack), clusterKey)).message);
 }
 
-/** Records which guard has found a problem. Planning reports these problems together with invalid settings. */
+/**
+ * Remembers which guard (a named safety check) has found each problem. The planning reports these problems together
+ * with invalid settings.
+ */
 export class SettingsGuards {
   readonly guardOf = new Map<Problem, GuardName>();
   private readonly stack: string;

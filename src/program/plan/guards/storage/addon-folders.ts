@@ -1,6 +1,6 @@
 /**
- * Asks for a decision before an add-on starts to store data on the system disks, although the nodes have another disk
- * for that data. Pure functions.
+ * Finds add-ons that would store data on the system disks, although the nodes have another disk for it. Before a first
+ * installation, the user must fix or accept this risk. Later, it is only a warning. Pure functions.
  */
 import type { AddonPlan, NodePlan } from "../../../../addons/addon.ts";
 import { mergeAddons } from "../../../../addons/merge.ts";
@@ -72,7 +72,7 @@ function ownCluster(plan: ClusterPlan): FolderCluster {
     addons,
     usesEmptyDisks: addons.some(canUseEmptyDisks) || config.provided.some((each) => each.includes("storage-class")),
     patchesOf: (node) => volumeSources(plan, node),
-    // The first layer also applies to other pools.
+    // Use the most specific layer with data disks, or else the pool's (index 1). Layer 0 applies to other pools too.
     placeOf: (node) =>
       settingsLayers(config, node).findLast(({ settings }, index) => index === 1 || settings.dataDisksGiB)?.path,
     settingOf: settingIn(config.addons),

@@ -50,7 +50,7 @@ export function whyCephNeedsDisks(plan: Planned): string | undefined {
   if (other) return inUse(`${other.name} can use disks without a file system`);
   if (config.provided.some((each) => each.includes("storage-class")))
     return inUse("`provided` has a storage class of other software");
-  // A commit can select the interface of a new disk before `up` has attached it.
+  // Refuse this combination, because a Git commit can select the interface of a new disk before `up` attaches it.
   if (addons.some(({ name }) => name === "proxmox-csi") && addons.some(({ name, fromGit }) => name === ceph && fromGit))
     return "Git can give Ceph a new data disk while proxmox-csi still has a pod's volume in its place";
   return undefined;

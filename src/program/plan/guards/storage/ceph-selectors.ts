@@ -12,7 +12,7 @@ import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 import { whyCephNeedsDisks } from "./ceph-default-disks.ts";
 
-/** The plugin uses the first free interface from scsi1 to scsi29. */
+/** proxmox-csi attaches a volume to the first free interface from scsi1 to scsi29. */
 const slots = Array.from({ length: 29 }, (_, index) => index + 1);
 
 export function cephSelectorDecisions(
@@ -41,7 +41,7 @@ export function cephSelectorDecisions(
 function podVolumePaths({ vm }: NodePlan): string[] {
   if (!vm) return [];
   const free = slots.filter((slot) => !vm.disks.some((disk) => disk.interface === `scsi${slot}`));
-  // At a boot, Linux names the disks in the order of their interfaces.
+  // Linux names disks in the order of their interfaces at boot, so any name from the first free slot on is possible.
   const letters = [..."abcdefghijklmnopqrstuvwxyz"].slice(free[0]);
   return [
     ...free.flatMap((slot) => [

@@ -1,4 +1,7 @@
-/** Reports guests with the VM ID that the volumes of proxmox-csi belong to. */
+/**
+ * Reports guests that have the VM ID that owns the volumes of proxmox-csi (`ownerId`). Deleting such a guest in Proxmox
+ * VE can delete all those volumes.
+ */
 import type { AddonPlan, ClusterFacts } from "../../../../addons/addon.ts";
 import type { ClusterConfig } from "../../../../config/index.ts";
 import type { Problem } from "../../../../config/problems.ts";
@@ -18,7 +21,7 @@ const danger = `has the VM ID ${ownerId}, so its deletion can delete all volumes
 const byHand =
   'only delete the original by hand, without "Destroy unreferenced disks", and while it has no volume of a pod';
 
-/** Returns the node with the ID. An existing one is safe as long as only Orrery deletes it. */
+/** Reports a node that has this VM ID. If its VM already exists, that only warns: Orrery can delete it safely. */
 export function volumeOwnerHazards(
   plan: Planned,
   deployed?: Deployed,
@@ -38,13 +41,14 @@ export function volumeOwnerWarnings(plan: Planned, deployed: Deployed): string[]
   return isRemoved && hasPodVolumes(plan) ? [`the node with the VM ID ${ownerId} is removed; ${lostGrantHint()}`] : [];
 }
 
-/** Refuses volumes while any other guest has the ID, which can be a node of another stack. */
+/** If a guest outside this cluster has the VM ID, asks the user to fix or accept that risk before `up` continues. */
 export function volumeOwnerDecisions(
   plan: Planned & { config: ClusterConfig },
   deployed: Deployed | undefined,
   guests: readonly Guest[],
 ): Decision[] {
-  // A host that is down reports no names, and repairs must not wait for it.
+  // Ignore the empty VM with which Orrery reserves the ID. Also ignore a VM without a name, which can be that one: a
+  // host that is down reports no names, and repairs must not wait for it.
   const canBePlaceholder = ({ kind, name }: Guest): boolean => kind === "VM" && [placeholderName, ""].includes(name);
   const guest = guests.find((each) => each.vmId === ownerId && !canBePlaceholder(each));
   if (!guest || !deployed || !hasPodVolumes(plan) || isNode(deployed) || volumeOwnerHazards(plan).length > 0) return [];

@@ -1,4 +1,4 @@
-/** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
+/** Refuses plans that would shrink, move or remove disks of deployed machines. Pure functions. */
 
 import { cli, correctionHint, settingsPlace } from "../../../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../../../config/index.ts";
@@ -12,15 +12,15 @@ import { diskNumber, settingsPath } from "../../../../talos/nodes/node-settings.
 import { lacksConsent, removedDiskProblems } from "./removed-disks.ts";
 
 /**
- * Returns disk changes that the provider rejects or that require the VM to be off. Paths are relative to
- * `orrery:cluster`.
+ * Returns disk changes that Pulumi's Proxmox VE provider rejects, or that require the VM to be off. Paths are relative
+ * to `orrery:cluster`.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go
  * (`vmUpdateDiskLocationAndSize`).
  */
 export function fixedDiskProblems(deployed: Deployed, config: ClusterConfig, planned: NodePlan[]): Problem[] {
   const before = deployed.nodes;
-  // Skip nodes with an unconfirmed removal: after an entry is deleted from the list, the later disks only seem to
-  // change.
+  // Skip nodes that lose a disk without an entry in `allowDataLoss`: after an entry is deleted from `dataDisksGiB`, the
+  // later disks only seem to change.
   const nodes = planned
     .filter((node) => !node.vm?.isImported && !lacksConsent(node, deployed, config))
     .map(({ vm, ...node }) => ({ ...node, vm: vm && { ...vm, disks: keptDisks(vm.disks, before.get(node.name)) } }));

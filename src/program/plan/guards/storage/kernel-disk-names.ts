@@ -8,8 +8,8 @@ import { joinTruncated } from "../../../../model/truncate-list.ts";
 const shownPaths = 4;
 
 /**
- * Warns of the kernel's disk names anywhere in a stack file. `installDisk` only matters until its node is installed.
- * The text has no values, because patches and chart values can be secret.
+ * Warns about kernel disk names such as /dev/sda anywhere in a stack file, because they can change. `installDisk` only
+ * counts until its node is installed. The warning omits the values, because patches and chart values can be secret.
  */
 export function kernelDiskWarnings(config: ClusterConfig, nodes: readonly NodePlan[], deployed: Deployed): string[] {
   const awaitsInstallation = (index: PropertyKey | undefined): boolean =>
@@ -19,7 +19,8 @@ export function kernelDiskWarnings(config: ClusterConfig, nodes: readonly NodePl
     );
   const paths = leavesOf(config).flatMap(({ leaf, path }) => {
     if (path[0] === "metal" && path[2] === "installDisk" && !awaitsInstallation(path[1])) return [];
-    // A node leaves `kept` before it is installed again.
+    // Skip install disks in `kept`, the configuration of imported nodes. It no longer applies once a node is
+    // reinstalled.
     if (path[0] === "kept" && path.includes("install")) return [];
     return hasKernelName(isShortName(path) ? `/dev/${String(leaf).replace(/^\^/, "")}` : leaf) ? pathOf(path) : [];
   });

@@ -13,7 +13,7 @@ import { kubeletFolders, mountsIn, volumeNameOf } from "../../../../talos/config
 export interface FolderCluster {
   facts: ClusterFacts;
   addons: readonly AddonPlan[];
-  /** Whether Ceph or software outside the catalogue can use empty disks. */
+  /** Whether Ceph, or software other than the built-in add-ons, can use empty disks. */
   usesEmptyDisks: boolean;
   /** Returns the patches that can define a node's volumes. */
   patchesOf: (node: NodePlan) => Plain[];
@@ -51,7 +51,7 @@ export function misplacedFolder(cluster: FolderCluster, addon: AddonPlan): Mispl
     .flatMap(({ folder, nodes }) => (volumeNameOf(folder) && compare(cluster, addon, folder, nodes)) || [])[0];
 }
 
-/** @param setting that moves the folder. @default it stays where it is */
+/** @param setting path of the setting that moves the folder. @default the folder can't be moved */
 function compare(
   cluster: FolderCluster,
   addon: AddonPlan,
@@ -84,7 +84,7 @@ function compare(
   };
 }
 
-/** Prefers the volume with the add-on's name, and then the one that most nodes have. */
+/** Returns a mounted volume that no add-on uses. It prefers one named after the add-on, then the most common one. */
 function unusedVolume({ addons, patchesOf }: FolderCluster, addon: AddonPlan, nodes: NodePlan[]): string | undefined {
   const isNamedFor = (folder: string, { name }: AddonPlan): boolean => folder.includes(name);
   const others = addons.filter((other) => other !== addon);
@@ -106,7 +106,7 @@ function unusedVolume({ addons, patchesOf }: FolderCluster, addon: AddonPlan, no
     .sort((a, b) => rank(b) - rank(a))[0];
 }
 
-/** Returns whether nothing can use a data disk of the node, whether it has one or gets one. */
+/** Returns whether no patch or software claims the node's data disks, including any that it gets later. */
 function claimsNoDisk({ usesEmptyDisks, patchesOf }: FolderCluster, node: NodePlan): boolean {
   const claims = (patch: Plain) => /Volume|RAID/.test(String(patch.kind)) || valueAt(patch, ["machine", "disks"]);
   return !usesEmptyDisks && !patchesOf(node).some(claims);

@@ -1,4 +1,4 @@
-/** Refuses the removal of a data disk that the user has not named. Pure functions. */
+/** Refuses the removal of a data disk that `allowDataLoss` does not list. Pure functions. */
 import { settingsPlace } from "../../../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../../../config/index.ts";
 import type { Deployed, NodePlan, VmPlan } from "../../../../model/facts.ts";

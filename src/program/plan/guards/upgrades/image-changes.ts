@@ -41,7 +41,10 @@ export function fixedImageProblems(deployed: Deployed, context: ImageContext, no
   });
 }
 
-/** Returns the place of a release's key, or the cluster's `release` if it names another release than before. */
+/**
+ * Returns the setting to blame: a key of the release in `Pulumi.shared.yaml`, or the cluster's `release` if the cluster
+ * has switched to another one.
+ */
 function inRelease({ facts, release }: Change, key: string): Pick<Problem, "file" | "path"> {
   if (release && release.name !== facts.releaseName) return { path: "release" };
   return { file: stackFileName(sharedStack), path: `${sharedKey}.releases.${facts.releaseName}.${key}` };
@@ -63,7 +66,8 @@ function architectureProblems(change: Change): Problem[] {
 }
 
 /**
- * Only the boot image enrolls the keys in the firmware, which then refuses unsigned systems.
+ * Refuses to turn Secure Boot on or off. Only the boot image enrolls the keys in the firmware, which then refuses
+ * unsigned systems.
  * Source: siderolabs/docs, secureboot.mdx.
  */
 function secureBootProblems(change: Change): Problem[] {
@@ -135,7 +139,7 @@ function agentProblems(change: Change): Problem[] {
   const isAdded = node.vm && isRunning(before) && !before.hasAgent && node.image?.extensions.includes(guestAgent);
   const isOwn = node.settings.extensions?.includes(guestAgent);
   const wasInRelease = change.release?.extensions?.some(({ name }) => name === guestAgent) ?? true;
-  // Without a record of its image, the VM can already run the extension.
+  // If the state lacks the node's image, assume that it has the extension, unless its deployed release lacked it.
   return problemIf(isAdded && (before.image ? !before.image.extensions.includes(guestAgent) : !wasInRelease), {
     ...(isOwn ? { path: settingsPath(config, node, "extensions") } : inRelease(change, "extensions")),
     message: `cannot add ${guestAgent} to ${node.name}, whose VM has no port for the agent until it is powered off and on`,

@@ -10,7 +10,7 @@ import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
 export function leakDecisions(plan: ClusterPlan, deployed: object | undefined): Decision[] {
-  // The fix can be in a release that the cluster still waits for.
+  // Don't ask while the cluster waits for its staging cluster, because the versions it waits for may fix the flaw.
   return deployed && !waitsForRelease(plan) ? decisionsAbout(plan) : [];
 }
 
@@ -24,7 +24,10 @@ function waitsForRelease({ config, facts, shared }: ClusterPlan): boolean {
   return Boolean(config.after) && !isDeepStrictEqual(pinsOf(facts.release), pinsOf(shared.releases[config.release]));
 }
 
-/** Returns the decisions about the versions that a Git commit deploys. Only the state has the other versions. */
+/**
+ * Returns the risks to fix or accept for the versions that a Git commit deploys. Add-ons that Pulumi installs are left
+ * out, because their deployed versions depend on the state.
+ */
 export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
   const addons = plan.addons.filter(({ delivery }) => !isByPulumi(delivery));
   return decisionsAbout({ ...plan, addons, managed: hasRenderedAddons(plan) ? plan.managed : [] });

@@ -25,12 +25,12 @@ import { sharedStack } from "../../../names.ts";
 import { delayOf, downstreamReleases, versionChanges } from "../../../summary/version-changes.ts";
 import { numberOf } from "../proxmox/vm-identities.ts";
 
-/** Components of a release that change by one minor version at a time. */
+/** The components in a release of `Pulumi.shared.yaml` that can only change by one minor version at a time. */
 export const parts = { talos: "Talos", kubernetes: "Kubernetes", cilium: "Cilium" } as const;
 
 /**
- * Returns why a running cluster cannot get another version; undefined if it can. Machines of downstream clusters are
- * replaced, but also join the old ones.
+ * Returns why a running cluster cannot get another version; undefined if it can. The rules also apply to downstream
+ * clusters, because their new machines join the old ones before replacing them.
  * @param between hint for a version that skips others
  */
 export function stepProblem(
@@ -77,7 +77,7 @@ export function versionProblems(
       const between = `to upgrade through all versions between them, run ${stackFileCommand(`upgrade ${hintedStack("<cluster>")}`)}`;
       const problem = stepProblem(clusterName, part, before[part] ?? version, version, between);
       if (!problem) return [];
-      // A release with an intermediate version would downgrade the other nodes.
+      // Suggest upgrading the lagging nodes by hand, because a release in between would downgrade the other nodes.
       const behind = part !== "cilium" && before.farBehind?.[part].join(", ");
       if (behind) {
         const way =
@@ -155,7 +155,7 @@ export function interfaceProblems(
 /**
  * Returns a warning for each release of the cluster and its downstream clusters that differs between the file of the
  * stack `shared` and its outputs, which the cluster gets.
- * @param isHeld whether the cluster keeps its own release, which has another warning
+ * @param isHeld whether the cluster's upgrade has to wait. Its own release is then skipped, as it has another warning
  */
 export function releaseWarnings(
   config: ClusterConfig,
@@ -176,7 +176,10 @@ export function releaseWarnings(
   });
 }
 
-/** Returns the releases of a cluster that the stack `shared` has not published as they are written. A new one has no changes. */
+/**
+ * Returns the cluster's releases that differ between `Pulumi.shared.yaml` and the outputs of the stack `shared`. For a
+ * release that is not in the outputs at all, `changes` is empty.
+ */
 export function unpublishedReleases(
   config: ClusterConfig,
   shared: SharedConfig,
@@ -192,7 +195,7 @@ export function unpublishedReleases(
 
 /** Returns the end of a message about an unpublished release, with the command that already plans with it. */
 export function previewHint(): string {
-  // `orrery` cannot run a cluster with arguments.
+  // Omit the hint for a `Cluster` with arguments in the user's program, which `orrery` cannot preview.
   return hasArguments() ? "" : `; to see the whole upgrade now, run \`${orrery(`preview ${hintedStack()}`)}\``;
 }
 
