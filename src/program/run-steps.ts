@@ -1,4 +1,7 @@
-/** A feature's steps in a run of the program. The five steps are those in docs/design.md. */
+/**
+ * The steps that an optional feature, such as backups, adds to a run of the program. They are grouped by the five
+ * phases in docs/design.md.
+ */
 
 import type { StackReference } from "@pulumi/pulumi";
 import type { NetworkArgs } from "../../components/network/args.ts";
@@ -39,7 +42,7 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
   opened?(options: ProgramOptions): void;
   /** Returns a function that says why the cluster must not be destroyed. */
   destroyCheck?(state: State, config: ClusterConfig | undefined): () => Promise<string | undefined>;
-  /** Registers its records in the state again, so that they also survive a plan that is refused. */
+  /** Registers again what the feature has stored in the state, so that it survives even if the plan is refused. */
   keep?(stack: string, run: ClusterRun): Promise<void>;
 
   // 2. Plan
@@ -49,11 +52,14 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
 
   // 3. Check
 
-  /** Its guards of an `up`, which run in the order of src/model/guards.ts. */
+  /** The feature's safety checks for an `up`, which run in the order of src/model/guards.ts. */
   guards?: PlanGuards;
   /** Those of its guards that also run in an import. */
   importGuards?: readonly GuardName<"plan">[];
-  /** Returns the open decisions that only the running cluster reveals, and reports what it could not read. */
+  /**
+   * Returns the risks that the user must fix or accept in the stack file, and that only the running cluster reveals. It
+   * calls `report` for whatever it could not read.
+   */
   decisions?(context: GuardContext, report: (finding: Finding) => void): Promise<Decision[]>;
   /** Returns the plan to build, after the guards have passed. */
   amend?(plan: ClusterPlan, context: CheckContext & { kind: RunKind; reference: StackReference }): Later<ClusterPlan>;
@@ -66,7 +72,7 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
   networkArgs?(plan: CheckedPlan): Partial<NetworkArgs>;
   /** Returns further arguments of `TalosCluster`. */
   clusterArgs?(plan: CheckedPlan): Partial<TalosClusterArgs>;
-  /** Returns the fixed settings of each managed cluster, which `PlatformAddons` records in the state. */
+  /** Returns the settings of each downstream cluster that can't change, which `PlatformAddons` stores in the state. */
   records?(plan: CheckedPlan): AddonRecords["downstream"];
   /** Returns the arguments of `PlatformAddons`, with its own changes. */
   platformArgs?(args: PlatformAddonsArgs, plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs;

@@ -1,4 +1,6 @@
-/** The stack `shared`. */
+/**
+ * The stack `shared`, which creates what all clusters use: boot images, the SDN zone and the data center's firewall.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../../components/network/api-resources.ts";
@@ -38,7 +40,7 @@ import { pinnedImages } from "./shared/published-images.ts";
 import { evpnZone } from "./shared/sdn.ts";
 import { StateSerial } from "./state-serial.ts";
 
-/** All outputs of the core except the secret of the bucket, which has its own resource. */
+/** The stack's own outputs, without those of features. The backup bucket's secret is tracked by its own resource. */
 const plainOutputs = ["releases", "retiredReleases", "images", "sdn", "orreryDefaults"];
 
 /** Registers the resources of the stack `shared`, and returns its outputs. */
@@ -65,7 +67,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     isIndivisible: false,
     isRunning: !isEmpty(state),
     storedKubeconfig: undefined,
-    // This stack has no VM of Orrery.
+    // Nothing to check, because this stack has no node VMs.
     beforeVmDeletion: () => {},
   });
   return guard.around(async () => {
@@ -83,8 +85,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     // Build the resources.
     const ofFeatures = destroying ? {} : await inTurn((feature) => feature.sharedOutputs?.(state, files));
     const serial = new StateSerial(state, guard.apiContext.deployed);
-    // Keep the serial if the state couldn't be compared with the copy in the bucket, so that an older state can't
-    // overtake the current one.
+    // Don't raise the serial (the state's deployment counter) if the state couldn't be compared with its copy in the
+    // backup bucket. Otherwise, an outdated state could overtake the current one.
     const isUncompared = caller.isUncompared || begun.isUncompared;
     const keepsSerial = destroying || isImport || isUncompared || engineCommand().verb === "refresh";
     const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());
@@ -121,7 +123,7 @@ export async function shared(
   const opts = { provider: groups[0]?.provider };
 
   const previous = await previousImages();
-  // An import rebuilds a lost state, so clusters already run these releases.
+  // An import rebuilds a lost state, so assume that clusters already run the releases in the stack file.
   const running = project?.isImport ? config.releases : (previous.releases as SharedConfig["releases"] | undefined);
   if (!project?.destroying) await checkRepeatedEntries(config, running);
   const peers = project?.isImport ? await runningPeers(config, context.api) : undefined;

@@ -68,7 +68,10 @@ export async function runInSite(
   });
 }
 
-/** For programs that do not load `orrery/compile-cache`. It only checks the version, because the program already runs. */
+/**
+ * Checks the Node.js version, for programs that don't load `orrery/compile-cache`. Support for TypeScript needs no
+ * check, because the program already runs.
+ */
 function checkNode(): void {
   const problem = nodeProblem({ version: process.version, features: { typescript: true } });
   if (problem) throw new pulumi.RunError(problem);
@@ -80,7 +83,7 @@ function readAndRun(
   options: ProgramOptions,
   onRead?: (files: StackFiles) => void,
 ): Promise<Outputs> {
-  // Hooks wait for the plan of the cluster. A stack can have none, or fail before it.
+  // Hooks wait for the cluster's plan, so resolve it with an empty one if the stack has no cluster, or fails early.
   const { plan } = programObjects();
   return withStackFiles(stack, options, (written) =>
     registerAllResources(async () => {
@@ -100,7 +103,7 @@ async function isWholeDestroy(): Promise<boolean> {
 /** Returns the options of the run. They come from the command `orrery` if that has started the engine. */
 function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, own?: OwnProgram): ProgramOptions {
   const run = commandRun.getStore();
-  // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
+  // `exec --lab` sets this working folder, so that the lab's charts, checksums and snapshots stay out of the site.
   const work = process.env.ORRERY_LAB_WORK;
   // The working copy lacks the patch files that only the arguments of `Cluster` name, so read the site itself.
   const source = own?.cluster === undefined ? undefined : (run?.project ?? folder);
@@ -123,7 +126,10 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
   return options;
 }
 
-/** `setMocks` does not create the stack's root resource, which holds the transformations. */
+/**
+ * Prepares a test with Pulumi's mocks. It creates the stack's root resource, which holds the transformations, because
+ * `setMocks` doesn't.
+ */
 async function prepareMocks({ folder = "." }: SiteOptions): Promise<void> {
   setMockedFolder(resolve(folder));
   acceptHooksInMocks();

@@ -8,7 +8,7 @@ const claims = new WeakMap<object, AbortController>();
 
 /**
  * Reserves the current stack for one cluster, from `Cluster` or from `program`.
- * @returns a signal that a further cluster aborts, because an error of the program does not end work that has begun
+ * @returns a signal that is aborted if the program adds a second cluster, because throwing doesn't stop the first
  * @throws pulumi.RunError if the stack already has a cluster
  */
 export function claimStack(caller: string): AbortSignal {

@@ -8,8 +8,9 @@ import { readState, type State } from "../operations/hooks/read-state.ts";
 import { whenOutputsRegistered } from "../operations/sdk-patches/stored-outputs.ts";
 
 /**
- * Keeps the serial in a state. It is an output, so a higher one is not a step, and an update with `--target` stores it too.
- * The resource keeps its outputs until the program registers new ones. It has no dependencies, so a destroy deletes it last.
+ * Stores the serial in the Pulumi state: a counter that each deployment raises, so that an outdated copy of the state
+ * can be detected. It is an output, so raising it shows as no change, and `up --target` stores it too. The resource
+ * keeps its outputs until the program registers new ones. It has no dependencies, so a destroy deletes it last.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step.go (`SameStep.Apply`); step_generator.go
  * (`ScheduleDeletes`).
  */
@@ -21,7 +22,8 @@ export class StateSerial extends pulumi.ComponentResource {
   constructor(state: State, deployed: DeployedStack) {
     const reason = (): string => "the serial of the state cannot be replaced";
     const beforeCreate = [deployed.refuseReplacement("record-replacement", "keep-serial", reason)];
-    // With `--continue-on-error`, a refused destroy still deletes the resources that the deletion guard does not depend on.
+    // Refuse the deletion unless the whole stack is destroyed. With `--continue-on-error`, Pulumi would otherwise
+    // delete this resource even after the deletion guard (a resource with a delete hook) has refused the destroy.
     const mayDelete = resourceHook("serial-stays", () => {
       if (deployed.hasGuard && !deployed.isDestroyed)
         throw new Error("the serial is only deleted with the whole stack");
@@ -47,14 +49,14 @@ export class StateSerial extends pulumi.ComponentResource {
   }
 
   /**
-   * Returns the serial that the backend has now. The engine stores no higher one if it refreshes this resource or skips its
-   * creation, or before its end with PULUMI_SKIP_CHECKPOINTS.
+   * Returns the serial that the backend has now. It can lag behind `value`: Pulumi doesn't store the new one if it
+   * refreshes this resource or skips its creation, and with PULUMI_SKIP_CHECKPOINTS only does so at the end of the run.
    */
   async stored(): Promise<number> {
     return serialIn(Object.values(await readState(pulumi.getStack()))) ?? 0;
   }
 
-  /** The SDK would register empty outputs after the constructor. */
+  /** Does nothing, because the SDK would otherwise register empty outputs after the constructor. */
   protected override registerOutputs(): void {}
 
   private async register(): Promise<void> {

@@ -46,7 +46,7 @@ export function beforeAddons(
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step.go (`SameStep.Skip`, `dryRunOutputs`).
  */
 async function requireNodeSteps({ ready, kubeconfig }: TalosCluster): Promise<void> {
-  // A skipped resource keeps its stored outputs, so test `archive`: it is never stored, and thus becomes unknown.
+  // A skipped resource keeps its stored outputs, so test `archive`, which is absent and thus becomes unknown.
   const isDone = pulumi.all([(ready as Command).archive, kubeconfig]).apply(() => true);
   if (!(await knownValue(pulumi.recover(isDone, () => false))))
     throw new pulumi.RunError("the add-ons were skipped, because the nodes have not finished their changes");

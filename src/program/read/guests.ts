@@ -13,9 +13,9 @@ import { type Guest, vmsOf } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ConnectedGroup } from "../proxmox-groups.ts";
 
 /**
- * Reads all VMs and containers from Proxmox. A provider that creates a VM with an existing ID can take it over, so
- * existing IDs must be known before anything is changed.
- * @param nodes of the deployed cluster, whose VMs count as present where they cannot be listed. @default all endpoints
+ * Reads all VMs and containers from Proxmox VE, one group of hosts (with one API endpoint) at a time. Pulumi's provider
+ * can take over an existing VM when it creates one with the same ID, so the IDs must be known first.
+ * @param nodes the deployed nodes. Their VMs are assumed to exist if their endpoint is down. @default all endpoints
  * must answer
  * @throws pulumi.RunError with the provider's message if Proxmox is not available
  */
@@ -68,7 +68,7 @@ export function withNodes(guests: readonly Guest[], claims: readonly VmClaim[], 
 }
 
 /**
- * Lists the guests of one group of hosts. It adds the deployed VMs on offline hosts, which the provider doesn't list.
+ * Lists the guests of one group of hosts, and adds the deployed VMs on offline hosts, which Pulumi's provider omits.
  */
 async function guestsOf({ provider }: ConnectedGroup, deployed: Guest[]): Promise<Guest[]> {
   try {

@@ -20,8 +20,8 @@ import { foreignGuestIn, ownershipOf } from "../../proxmox/vms/vm-ownership.ts";
 import { type Guest, vmsOf } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 
 /**
- * @param guests as the provider lists them, which leaves out those of offline hosts. They suffice for a new cluster, and
- * if only the provider can reach the API
+ * @param guests as Pulumi's provider lists them, without those on offline hosts. They are used instead of `inventory`
+ * for a new cluster, and if only the provider can reach the API
  * @param silent hosts whose endpoints are down
  */
 export function withLiveVms(
@@ -32,20 +32,21 @@ export function withLiveVms(
   silent: ListedHost[] = [],
 ): Observed {
   const read = vmsOf(deployed).length > 0 ? inventory : undefined;
-  // The provider has asked the host itself, whose answer is more recent.
+  // Take the power state from `guests`, because the provider asks each host, and the inventory can be outdated.
   const runs = (id: number) => guests.some(({ vmId, isOff }) => vmId === id && !isOff);
   return withInventory(deployed, read ?? { ...inventoryOf(guests, hosts), hosts: silent }, runs);
 }
 
 /**
- * Adds the VMs' marks for maintenance and shutdown to the deployed nodes.
- * Needs no provider. Asks the hosts which VMs run, because the status in an inventory can be ten seconds old.
+ * Adds to the deployed nodes whether their VMs are marked (with tags in Proxmox VE) as shut down or affected by host
+ * maintenance. It works without Pulumi, and asks the hosts which VMs run, because the inventory's status can be ten
+ * seconds old.
  */
 export async function withCurrentMarks(deployed: Deployed, vms: VmControl, listed: Inventory): Promise<MaybeObserved> {
   const claims = nodeClaims(deployed, []);
   const isClaimed = (guest: ListedGuest): boolean => claims.some((claim) => isSameVm(guest, claim));
   if (!listed.guests.some((guest) => isClaimed(guest) && (guest.maintainedHost || guest.isShutDown))) return deployed;
-  // A clone that has taken the ID of a lost VM has its marks too.
+  // Ignore VMs that aren't the cluster's own: a clone that has taken the ID of a lost VM has the same marks.
   const seen = await identifyVms(vms.api, claims, listed);
   const foreign = claims.map((claim) => foreignGuestIn(ownershipOf(claim, seen)));
   const inventory = { ...seen, guests: seen.guests.filter((guest) => !foreign.includes(guest)) };

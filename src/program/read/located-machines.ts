@@ -30,7 +30,7 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
     const isInSubnet = subnetWith(plan, address);
     if (isInSubnet && nextAddress !== address && (await runsAt(nextAddress, talos, talosconfig)))
       return { hasMoved: true };
-    // A node that has left the stack file only has its record.
+    // For a node that has left the stack file, use the maintenance address in the state.
     const own = planned.find((each) => each.name === name);
     const { maintenanceAddress = address } = own?.metal ?? node;
     const isElsewhere = ![address, own?.addresses[0]].includes(maintenanceAddress) && !own?.isOffline;
@@ -38,14 +38,15 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
       isElsewhere && (await ask((talosctl) => displacedTo({ name, address, maintenanceAddress }, { talosctl })));
     if (foundAt) return { foundAt };
     if (isInSubnet) return {};
-    // The old subnet often has no route, or belongs to other machines, which have no Talos API.
+    // Count the machine as reset if no Talos answers at its old address. The old subnet often has no route, or belongs
+    // to other machines.
     const { kind } = await withTalosctl(talos, deployed, (talosctl) => answerOf({ name, address }, talosctl));
     return kind === "running" || kind === "error" ? {} : { isReset: true };
   };
 
   /**
-   * Returns whether a machine has left its maintenance address. Its configuration's hook later checks that it is this
-   * node.
+   * Returns whether a machine has left its maintenance address. A hook on its Talos configuration later checks that the
+   * machine at the new address is this node.
    */
   const hasArrived = async ({
     name,

@@ -1,4 +1,4 @@
-/** The list of settings that are not in effect, for the program and for every command. */
+/** Finds settings that are deployed but not yet in effect. Both the program and the commands use it. */
 
 import type { AddonPlan } from "../../addons/addon.ts";
 import { entryOf } from "../../addons/versions/upgrade-rules.ts";
@@ -34,7 +34,10 @@ export async function readRemaining(request: RemainingRequest): Promise<Remainin
   return [...own, ...ofFeatures.flat()];
 }
 
-/** Returns planned add-ons with their checks. Their values only count if an `up` has just deployed them. */
+/**
+ * Returns the planned add-ons with their checks. Their values are only included without `deployed`, which means that an
+ * `up` has just deployed them.
+ */
 export function addonsToCheck(addons: readonly AddonPlan[] | undefined, deployed: Deployed | undefined): Checked {
   return withChecks(
     (addons ?? []).map(({ name, namespace, values, objects }) => ({

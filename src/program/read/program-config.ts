@@ -43,7 +43,9 @@ export function programConfig(folder: string, stack: string, project: string): P
   return found;
 }
 
-/** A value of the stack replaces that of the project as a whole. Only a key with dots reaches into an object. */
+/**
+ * Adds a value from `Pulumi.yaml` unless the stack file has the key. Objects are only merged through keys with dots.
+ */
 function addDefault(target: Record<string, unknown>, [key = "", ...rest]: string[], value: unknown): void {
   if (!Object.hasOwn(target, key)) target[key] = rest.length > 0 ? {} : value;
   const inner = target[key];

@@ -12,7 +12,7 @@ import type { VmConfig } from "../../proxmox/vms/vm-control.ts";
 
 /**
  * Updates the nodes from the live configuration of their own VMs, as a refresh would.
- * The refresh itself reports a VM that cannot be read.
+ * It skips a VM that cannot be read, because the refresh itself reports that.
  */
 export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]): Observed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
@@ -23,8 +23,9 @@ export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]):
 }
 
 /**
- * Compares the stored disks of each node with its record and its VM. A refresh can have stored a disk that someone else had
- * attached in the place of ours, and a failed update stores the size that it has planned.
+ * Corrects the disks in the state of each VM resource, from the live VM and from Orrery's own list of the disks that
+ * belong to it. A refresh can have stored a disk that someone else attached in place of ours, and a failed update
+ * stores the size that it had planned.
  */
 export function withRecordedDisks(deployed: Observed, owned: readonly OwnedVm[]): Observed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {

@@ -15,8 +15,8 @@ function notDeployed(): pulumi.RunError {
 }
 
 /**
- * Must run before the stack reference is created, because the engine ends the run if a reference names an unknown
- * stack. Other errors are left to the reference.
+ * Checks that the stack `shared` is deployed. Must run before the stack reference is created, because Pulumi ends the
+ * run if a reference names an unknown stack. Other errors are left to the reference.
  * @throws pulumi.RunError if the stack `shared` does not exist or is empty
  */
 export async function requireSharedStack(): Promise<void> {

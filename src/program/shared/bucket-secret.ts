@@ -1,4 +1,4 @@
-/** The secret of the bucket for snapshots, which is the only secret output of the stack `shared`. */
+/** Publishes the secret key of the backup bucket, which is the only secret output of the stack `shared`. */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { backupSecretKey } from "../../addons/backup-store.ts";
@@ -7,9 +7,9 @@ import type { Outputs } from "../options.ts";
 
 /** Registers the secret, and returns its output. */
 export function publishBucketSecret(config: SharedConfig): Outputs {
-  // Clusters read it from here, so that it is set once.
+  // Clusters read the secret from this stack's outputs, so that the user only sets it once.
   const secret = config.backup && new pulumi.Config("orrery").getSecret(backupSecretKey);
-  // The events of a preview hide a change of a secret output, but not that of a resource.
+  // Also pass it to a resource, because a preview shows a changed resource, but not a changed secret output.
   if (secret) new Command("backup-secret", { environment: { ORRERY_SECRET: secret }, addPreviousOutputInEnv: false });
   return secret ? { [backupSecretKey]: secret } : {};
 }

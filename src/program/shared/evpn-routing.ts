@@ -5,9 +5,10 @@ import type { ProxmoxApi } from "../../proxmox/api.ts";
 type Settings = Pick<SharedConfig, "sdn" | "proxmox">;
 
 /**
- * Returns one address of each host by default. Proxmox VE would make a host's second address its own neighbor, which FRR
- * rejects. Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN/Controllers/EvpnPlugin.pm, Frr.pm (`apply`).
- * @param deployed peers of the controller. They stay, because the tunnels can use any of them
+ * Returns the peers of the EVPN controller: `sdn.peers`, or else one address of each host. Proxmox VE would make a
+ * host's second address its own neighbor, which FRR rejects.
+ * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN/Controllers/EvpnPlugin.pm, Frr.pm (`apply`).
+ * @param deployed the controller's current peers, which are kept because the tunnels can use any of them
  */
 export function evpnPeers({ sdn, proxmox: { hosts } }: Settings, deployed: readonly string[] = []): string[] {
   const peersOf = (host: string): string[] => {

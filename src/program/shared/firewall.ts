@@ -15,8 +15,9 @@ import { type FormerFirewall, takeOver } from "./firewall/take-over.compat.ts";
 type Settings = FirewallSettings & { isEnabled: boolean };
 
 /**
- * Enables the firewall of the data center, which also enables the firewall of every host. It does not use the provider,
- * which writes all options, replaces all members of an IP set, and deletes rules by their former position.
+ * Enables the firewall of the data center, which also enables the firewall of every host. It calls the API directly,
+ * because Pulumi's provider writes all options, replaces all members of an IP set, and deletes rules by their former
+ * position.
  */
 export function clusterFirewall(config: SharedConfig, context: ApiContext, { suffix, provider }: GroupProvider): void {
   const name = `${firewallName}${suffix}`;
@@ -26,11 +27,10 @@ export function clusterFirewall(config: SharedConfig, context: ApiContext, { suf
   const resources = new ApiResources<Settings>(`firewall${suffix}`, context, (wanted, deployed) =>
     planFirewall(requests, wanted, deployed, deployed ? undefined : former),
   );
-  // The former resources have this hook in the state.
+  // Earlier Orrery versions used the provider's firewall resources, whose state refers to this hook. So it must exist.
   if (former) new pulumi.ResourceHook("firewall-accepts", () => {});
   const deployed = resources.deployed(name);
-  // The former resources leave the state with the next change, so that the preview of an unchanged stack shows no
-  // changes.
+  // Keep those former resources until the firewall next changes, so that an unchanged stack previews no changes.
   const isRetained = !deployed || (settings.isEnabled && JSON.stringify(deployed) === JSON.stringify(settings));
   const dependsOn = isRetained && !suffix ? retainFormerResources(context, { provider }) : [];
   if (settings.isEnabled || dependsOn.length > 0) resources.add(name, settings, { dependsOn });
@@ -92,7 +92,7 @@ function storedRange(range: string): string[] {
   return [parsed.first === parsed.last ? canonicalAddress(range) : parsed.cidr];
 }
 
-/** Hosts exchange VXLAN and BGP traffic. Exit nodes route the zone's traffic through a separate pair of interfaces. */
+/** Returns rules that allow VXLAN and BGP between the hosts, and the zone's traffic on the interfaces of exit nodes. */
 function hostRules({ proxmox, sdn }: SharedConfig): HostRule[] {
   const hosts = Object.entries(proxmox.hosts).flatMap(([host, { addresses }]) =>
     addresses.map((source) => ({ source, comment: `${ownPrefix}host ${host}` })),

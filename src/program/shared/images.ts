@@ -4,7 +4,7 @@ import type { ClusterConfig } from "../../config/cluster.ts";
 import { type Release, releaseSchema, type SharedConfig } from "../../config/shared.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 
-/** A release whose image must exist on the hosts, with the name of the image. */
+/** A release in `Pulumi.shared.yaml` whose boot image must exist on the hosts. */
 type KeptImage = Pick<ClusterFacts, "releaseName" | "release">;
 
 /** Outputs of the previous deployment; undefined before the first one. */
@@ -41,7 +41,8 @@ export function imagesToKeep(
       if (!release.success || (config.retiredImages === "remove" && !isUsed(release.data))) continue;
       const name = nameOf(release.data, config);
       if (current[name]) continue;
-      // An image that was already retired has such a name: `stable v1.11.5-a1b2c3d4e5f6`.
+      // Don't append the image name twice: an image that was retired earlier has it, as in `stable
+      // v1.11.5-a1b2c3d4e5f6`.
       const formerName = releaseName.endsWith(name) ? releaseName : `${releaseName} ${name}`;
       retired[name] = { releaseName: formerName, release: release.data };
     }

@@ -8,7 +8,7 @@ import type { PublishedImage } from "../../model/facts.ts";
 
 /**
  * Returns the image of each release. Its name is derived from its content, so it is known before the image exists.
- * @param published images, whose installers have digests
+ * @param published the images that are already published, whose installer digests are kept
  */
 export function publishedImages(
   config: SharedConfig,

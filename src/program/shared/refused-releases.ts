@@ -1,4 +1,4 @@
-/** Finds deployed clusters that would refuse a release of the stack `shared`. */
+/** Finds deployed clusters that would refuse the new versions in `releases` of `Pulumi.shared.yaml`. */
 
 import { isDeepStrictEqual } from "node:util";
 import { aboutSettingsOf } from "../../config/hint-context.ts";

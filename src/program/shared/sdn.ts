@@ -11,7 +11,8 @@ import { otherVnets } from "./vnets.ts";
 
 /**
  * Creates the EVPN zone that all clusters in SDN mode share, and its controller. Proxmox VE keeps SDN changes pending
- * until they are applied: one applier runs after the zone was created or changed, the other after it was deleted.
+ * until they are applied: the "applier" does so after the zone was created or changed, the "finalizer" after it was
+ * deleted.
  * @param importedPeers those of a controller that the state does not have yet
  * @returns zone and MTU, known once they are applied; undefined without an SDN configuration
  */
@@ -34,7 +35,7 @@ export function evpnZone(
   const controller = new Controller("sdn-controller", controllerArgs, {
     ...opts,
     dependsOn: finalizer,
-    // Proxmox VE allows only one EVPN controller, which the zone uses. Another name only affects a new one.
+    // Ignore a new name, because Proxmox VE allows only one EVPN controller, and the zone is using it.
     ignoreChanges: ["sdnControllerEvpnId"],
   });
 
@@ -50,7 +51,7 @@ export function evpnZone(
     // Without this, the exit node itself cannot reach the nodes, including Pulumi if it runs there.
     exitNodesLocalRouting: sdn.exitNodes.length > 0 ? true : undefined,
     rtImport: sdn.routeTargetImport,
-    // A cluster's VIP moves between control planes. ARP replies of the hosts would hide that.
+    // Don't let the hosts answer ARP, because their replies would hide that a VIP has moved to another control plane.
     disableArpNdSuppression: true,
   };
   const values = {

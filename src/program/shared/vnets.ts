@@ -9,7 +9,8 @@ export function vnetResourceName(id: string): string {
 }
 
 /**
- * Creates the VNets that belong to no cluster. Each has its own finalizer, so that its deletion is applied.
+ * Creates the VNets that belong to no cluster. Each has its own "finalizer", a resource that applies the pending SDN
+ * change after the VNet is deleted.
  * @param zone resource that applies the zone
  */
 export function otherVnets(
@@ -18,7 +19,7 @@ export function otherVnets(
   zone: pulumi.Resource,
   opts: pulumi.CustomResourceOptions,
 ): void {
-  // Proxmox VE applies one change at a time.
+  // Make each VNet depend on the previous one, because Proxmox VE applies one change at a time.
   let previous = zone;
   for (const [id, { vni, subnets, snat }] of Object.entries(sdn.vnets ?? {})) {
     const name = vnetResourceName(id);

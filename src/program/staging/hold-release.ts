@@ -1,6 +1,7 @@
 /**
- * Delays a new release for a cluster until its staging cluster, which it names in `after`, has run that release for the
- * time in `soak` and is healthy. Until then, the cluster is planned with its current release, and gets all other changes.
+ * Delays a new release (a named set of versions in `Pulumi.shared.yaml`) until the cluster's staging cluster, which it
+ * names in `after`, has run that release for the time in `soak` and is healthy. Until then, the cluster is planned with
+ * its current release, and gets all other changes.
  */
 import { RunError } from "@pulumi/pulumi";
 import { settingsPlace } from "../../config/command-name.ts";
@@ -39,7 +40,7 @@ export async function holdRelease(
   const next = published.releases[name];
   if (after === undefined || !next) return undefined;
 
-  // A new cluster has no release to keep, but it can begin with older add-ons.
+  // A new cluster has no release to keep, but can begin with older `defaults` (the set of default add-on versions).
   const older = await firstDefaults(config, published, deployed, readCluster);
   if (older) {
     const { defaults, ...wait } = older;
@@ -71,7 +72,8 @@ export async function holdRelease(
 
 /** Returns whether an interrupted run has begun with this release. It then continues, even if staging is unhealthy now. */
 function hasBegun(next: Release, current: ReleaseRecord, upgradingTo: Versions | undefined): boolean {
-  // After an interrupted first `up`, the record only has the versions that the nodes began with.
+  // An interrupted first `up` has stored no boot image (`published`), and `current` has the versions that it began
+  // with.
   const begun = current.published ? upgradingTo : current;
   if (!begun) return false;
   if (begun.talos === next.talos && begun.kubernetes === next.kubernetes) return true;
@@ -109,7 +111,7 @@ async function stagingWait(
   return cause === undefined ? undefined : { cause };
 }
 
-/** The stable text leaves out the remaining time, which differs in each run. */
+/** Builds the warning about a delayed release. `stableText` omits the remaining time, which differs in each run. */
 function heldWarning(kept: ReleaseRecord, next: Release, wait: Wait): Warning {
   const keptVersions = addonVersionsIn(kept);
   const withheld = addonVersionsIn(next).filter((version) => !keptVersions.includes(version));

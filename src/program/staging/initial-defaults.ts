@@ -1,4 +1,7 @@
-/** Keeps a new or rebuilt cluster from getting newer defaults than the cluster in its setting `after` has. */
+/**
+ * Keeps a new or rebuilt cluster from getting newer "defaults" (a numbered set of chart and image versions) than its
+ * staging cluster, which it names in `after`.
+ */
 import { type Defaults, oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { includesDefaults } from "../../model/defaults/defaults.ts";
@@ -6,7 +9,7 @@ import type { Deployed, SharedFacts } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import { deployedDefaults, initialDefaults } from "../charts/kept-defaults.ts";
 
-/** Returns the older defaults that it gets for now, and why; undefined if it gets those of its release. */
+/** Returns the older defaults that the cluster gets for now, and why; undefined if it gets those of its release. */
 export async function firstDefaults(
   { after, release }: ClusterConfig,
   { releases, defaults: ofSite = oldestDefaults }: SharedFacts,
@@ -16,7 +19,8 @@ export async function firstDefaults(
   const wanted = releases[release]?.defaults ?? deployedDefaults(deployed) ?? initialDefaults(deployed, ofSite);
   const least = deployedDefaults(deployed) ?? ofSite;
   if (after === undefined || deployed.release?.published || includesDefaults(least, wanted)) return undefined;
-  // An installation does not wait for the other cluster, which need not even exist.
+  // If the staging cluster's state is unreadable, continue with the older defaults instead of blocking the
+  // installation.
   const staging = await observe(() => readCluster(after));
   if (!staging.isKnown)
     return {

@@ -1,4 +1,7 @@
-/** Reads the record of its release that each cluster has in its stack outputs. */
+/**
+ * Reads the stack output `release`, which records the release (a named set of versions in `Pulumi.shared.yaml`) that a
+ * cluster runs.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { plainVersion } from "../../config/addons.ts";
 import { oldestDefaults } from "../../config/defaults.ts";

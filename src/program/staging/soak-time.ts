@@ -7,7 +7,7 @@ import { isSameRelease, type ReleaseRecord } from "./release-record.ts";
 export interface Wait extends Pick<WaitsFor, "until"> {
   /** Absent if the cluster does not wait. */
   cause?: string;
-  /** @default health */
+  /** The kind of wait, for scripts. @default "health" */
   reason?: WaitsFor["reason"];
   /** Rest of the soak time: `3 hours`. */
   left?: string;
@@ -52,7 +52,7 @@ export function soakWait(cause: string, start: string | undefined, soak: string,
   const minutes = Math.ceil((soakMs(soak) - elapsedMs) / 60_000);
   if (minutes <= 0) return undefined;
   const left = minutes < 120 ? `${minutes} minutes` : `${Math.ceil(minutes / 60)} hours`;
-  // A very long soak time ends after the last date that exists.
+  // `toJSON` returns null if a very long soak time ends after the last valid date, so `until` is then omitted.
   const until: string | null = new Date(startMs + soakMs(soak)).toJSON();
   return { cause, reason: "soak", left, ...(until && { until }) };
 }

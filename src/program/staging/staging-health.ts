@@ -17,7 +17,10 @@ export function readStaging(name: string, deployed: Deployed, changed: readonly 
   });
 }
 
-/** Returns which health check fails in the staging cluster, or which add-on that the release affects in the waiting one. */
+/**
+ * Returns the first problem in the staging cluster: a failing health check, or an unhealthy add-on among those that the
+ * next release affects in the waiting cluster.
+ */
 export async function releaseProblem(
   name: string,
   staging: Deployed,
@@ -30,8 +33,9 @@ export async function releaseProblem(
 }
 
 /**
- * Returns the add-ons of a cluster that a release affects: those with a new chart. A new Talos, Kubernetes or network can
- * also break all other add-ons of the catalogue. The user's own applications then only count through health checks.
+ * Returns the add-ons of a cluster that the next release affects: those with a new chart. If more than charts change,
+ * such as Talos or Kubernetes, all built-in add-ons count too. The user's own applications are then only covered by
+ * health checks.
  */
 export function affectedAddons({ release: current, outputs }: Deployed, next: Release): string[] {
   const withNewChart = Object.keys({ ...current?.charts, ...next.charts })

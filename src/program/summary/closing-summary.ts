@@ -61,7 +61,7 @@ export async function withClosingSummary(
   };
   aroundDeletions(
     () => compare().catch(warn),
-    // The last reports still wait for their URNs.
+    // Wait one turn of the event loop, because the last reports are still resolving their URNs.
     () =>
       nextTurn()
         .then(() => show())
@@ -97,14 +97,14 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
 }
 
 /**
- * Returns the summary, or undefined if there is nothing to report, because the program can't tell such a preview from
- * that of a refresh. It leaves out the error that has ended a preview early, which Pulumi prints next to it.
+ * Returns the summary, or undefined if there is nothing to report: the program can't tell a preview without changes
+ * from the preview of a refresh. It omits the error that has ended a preview early, because Pulumi prints that itself.
  */
 function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
   const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(withShortDecisions(plan))];
   if (lines.length === 0 && !isRefused(plan)) return undefined;
   const counts = isComplete && plan.changes.length > 0 ? countChanges(plan.changes, true) : undefined;
-  // The changes leave out components, but Pulumi counts those of the releases.
+  // `changes` omits components, but Pulumi counts those for the releases of `shared`, so mention them instead.
   const hasNewVersions = plan.comparison && changedReleases(plan.comparison).length > 0;
   const uncounted = hasNewVersions ? "releases to update" : "no resources to change";
   const result = counts ?? (isComplete ? uncounted : "planning failed");
@@ -112,7 +112,7 @@ function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
 }
 
 /**
- * Shortens the refusal for open decisions, because Pulumi prints the full warning with the answers next to the summary.
+ * Shortens the refusal for risks that the user must still fix or accept, because Pulumi prints the full warning too.
  */
 function withShortDecisions(plan: Plan): Plan {
   const open = plan.verdicts?.find(({ guard }) => guard === "open-decisions")?.text;

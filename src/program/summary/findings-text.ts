@@ -1,4 +1,4 @@
-/** Formats what the guards have decided about a stack, and its warnings. Each message appears once. */
+/** Formats the findings of a stack's safety checks ("guards"), and its warnings. Each message appears once. */
 import { describeOverrides } from "../../config/overrides.ts";
 import { errorOf } from "../../model/verdict.ts";
 import type { Plan } from "./plan.ts";

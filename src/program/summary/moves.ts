@@ -3,8 +3,8 @@ import { nameOf, resourceOf, typeOf } from "../../model/urn.ts";
 import type { Change, Move } from "./plan.ts";
 
 /**
- * Returns add-ons that move to another delivery. Otherwise, the deletion of a release would look like that of the
- * add-on.
+ * Returns the add-ons that another tool (Pulumi, Argo CD, Flux or Sveltos) takes over. Otherwise, the deletion of the
+ * old resource would look like the removal of the add-on.
  */
 export function movesOf(
   stack: string,
@@ -29,8 +29,8 @@ const kinds: Record<string, string> = {
 };
 
 /**
- * Downstream clusters that change the kind of object that describes them, and their platform if its engine changes:
- * resources of one kind are deleted while those of the other are created.
+ * Returns the downstream clusters that switch between `Cluster` and `TenantCluster`, and a switch of their add-ons
+ * between Sveltos and Argo CD. In both cases, resources of one kind are deleted while those of the other are created.
  */
 export function downstreamMovesOf(stack: string, changes: readonly Change[]): Move[] {
   const changedBy = (operation: Change["operation"]) =>

@@ -47,7 +47,7 @@ function releaseLines({ comparison }: Plan): string[] {
   });
 }
 
-/** Returns the new versions of the charts whose objects are unknown. */
+/** Returns the new versions of the charts for which the plan has no description of changed objects. */
 function chartVersionLines({ comparison, charts = [] }: Plan): string[] {
   const described = charts.filter(hasChartText).map(releaseKey);
   const versions = comparison ? newChartVersions(comparison) : [];

@@ -5,7 +5,10 @@ import type { ReportedVerdict } from "../../model/verdict.ts";
 import type { WaitsFor } from "../../model/waits.ts";
 import type { Comparison } from "./comparison.ts";
 
-/** A changed delivery: resources of the old one are deleted, and the workloads keep running. */
+/**
+ * A switch to another tool that manages something: the old tool's resources are deleted, and the workloads keep
+ * running.
+ */
 export interface Move {
   addon?: string;
   cluster?: string;
@@ -34,7 +37,7 @@ export interface Reported {
   upgrade?: PlannedUpgrade;
   /** @default none */
   fixes?: string[];
-  /** The warnings that have a meaning, by their text, which begins with their resource. */
+  /** The warnings that carry structured data, keyed by their text, which begins with their resource. */
   warnings: Map<string, Warning>;
 }
 
@@ -58,7 +61,10 @@ export interface Plan {
   waitsFor?: WaitsFor[];
   /** The data behind the texts of a preview. */
   [reported]?: Reported;
-  /** All verdicts except "allowed"; only in a preview, and in an `up` that its plan has stopped. @default none */
+  /**
+   * The results of all safety checks that didn't simply allow the run; only in a preview, and in an `up` that its plan
+   * has stopped. @default none
+   */
   verdicts?: ReportedVerdict[];
   /** Texts of the verdicts that make `up` fail. In a failed run, they include the causes. @default none */
   refusals?: string[];

@@ -50,7 +50,11 @@ export class PlannedSteps {
     });
   }
 
-  /** Must be called when all resources are registered. A deletion only calls the hooks that an earlier `up` has stored. */
+  /**
+   * Finds the resources that the preview deletes, by comparing the state with the registered ones. Hooks can't tell,
+   * because a deletion only calls those that an earlier `up` has stored. Must be called when all resources are
+   * registered.
+   */
   findRemoved(state: State): void {
     const all = allResources();
     for (const resource of all) this.registered.add(keyOf(resource));

@@ -7,15 +7,15 @@ import { labeled } from "./labels.ts";
 import { type Change, type Plan, type Reported, reported } from "./plan.ts";
 import { plannedEffects } from "./planned-effects.ts";
 
-/** Collects the reports of the program in one operation. */
+/** Collects the reports (structured messages about planned changes) that the program sends in one Pulumi operation. */
 export class Reports {
   readonly reported: Reported = { changes: new Map(), warnings: new Map() };
   readonly charts: ReleaseChanges[] = [];
   readonly uncheckedReleases: UncheckedRelease[] = [];
-  /** True if an update would change only what the state records. */
+  /** True if an update would only change data that Orrery keeps in the state, and no real resource. */
   hasOutdatedRecords = false;
   review?: Pick<Plan, "comparison" | "overrides" | "moves">;
-  /** Only for a `Cluster`, whose stack can have any outputs. */
+  /** The cluster's outputs. Only set for a `Cluster` in the user's program, whose stack can have other outputs. */
   clusterView?: Record<string, unknown>;
   private readonly values = new Map<string, string[]>();
 
@@ -60,7 +60,7 @@ export function setReports(outcome: Plan, reports: Reported, rejections: Rejecti
   setWaits(outcome, reports.warnings);
 }
 
-/** If several operations have reported the same change, the last one counts. */
+/** Adds the changes that wait for a staging cluster to the plan. If one was reported several times, the last counts. */
 export function setWaits(outcome: Plan, warnings: Reported["warnings"]): void {
   const all = [...warnings.values()].flatMap(({ waitsFor }) => waitsFor ?? []);
   const waits = new Map(all.map((wait) => [wait.addon ?? "", wait]));

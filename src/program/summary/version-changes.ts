@@ -1,4 +1,4 @@
-/** Describes new versions of releases, and which clusters get them. */
+/** Describes the version changes in `releases` of `Pulumi.shared.yaml`, and which clusters get them. */
 
 import { z } from "zod";
 import type { ClusterConfig } from "../../config/index.ts";
@@ -21,7 +21,9 @@ export const releaseVersions = z.object({
 
 type ReleaseVersions = z.output<typeof releaseVersions>;
 
-/** Returns texts such as `Kubernetes 1.35.12 -> 1.36.8`. Of a new release, only the three main versions. */
+/**
+ * Returns texts such as `Kubernetes 1.35.12 -> 1.36.8`. For a new release, it only lists Talos, Kubernetes and Cilium.
+ */
 export function versionChanges(old: ReleaseVersions | undefined, next: ReleaseVersions): string[] {
   const after = labeledVersions(next);
   if (!old) return mainVersions(next).flatMap(([label, version]) => (version ? `${label} ${version}` : []));

@@ -1,6 +1,6 @@
 /**
- * Plans the changes of the data center's firewall. The program's own entries have a comment that starts with `orrery:`,
- * and the options that it has found are in the comment of an empty IP set. Both survive a lost state.
+ * Plans the changes of the data center's firewall. Orrery's own entries have a comment that starts with `orrery:`. The
+ * options from before its first change are saved in the comment of an empty IP set. Both survive a lost state.
  */
 
 import type { Change, ChangePlan } from "../../../../components/network/api-resources.ts";
@@ -72,8 +72,8 @@ export function enablingPlan(
 }
 
 /**
- * Restores the options before it removes the entries that they can need. The firewall stays enabled: guests, hosts and
- * other sites can have started to rely on it, and their own options do not show that it is off.
+ * Plans giving up the firewall. It restores the original options, and then removes Orrery's entries. The firewall stays
+ * enabled: guests, hosts and other sites may rely on it by now, and their own options wouldn't show that it is off.
  */
 export function restoringPlan(requests: FirewallRequests, found: Firewall): ChangePlan {
   const now = found.options;
@@ -109,7 +109,7 @@ function setOptions(requests: FirewallRequests, now: Options, next: Options): Ch
 export function save(requests: FirewallRequests, { sets }: Firewall, saved: SavedOptions): Change[] {
   const comment = savedText(saved);
   if (sets[savedSet] === comment) return [];
-  // Proxmox VE refuses to create it if an administrator has a set with this name.
+  // If an administrator has a set with this name, try to create it anyway, so that Proxmox VE refuses the request.
   const exists = parseSaved(sets[savedSet]) !== undefined;
   const text = `${exists ? "~" : "+"} IP set ${savedSet}, which records the previous options`;
   return [{ text, apply: () => requests.writeSet(savedSet, comment, exists) }];

@@ -1,5 +1,5 @@
 /**
- * Finds the rules of others that have no effect until the firewall of the data center is enabled.
+ * Finds firewall rules that aren't Orrery's, and that have no effect until the data center's firewall is enabled.
  * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/Firewall.pm (`compile_iptables_filter`: a guest is filtered if
  * its options and a network device enable the firewall, and its default input policy is DROP), src/PVE/API2/Firewall.
  */
@@ -67,7 +67,9 @@ async function isEnabled(api: Api, path: string, usual = 0): Promise<boolean> {
   return Number((await api.call<Settings>("GET", `${path}/firewall/options`)).enable ?? usual) > 0;
 }
 
-/** The action of a rule can also be a security group. */
+/**
+ * Returns whether an enabled rule can refuse traffic. Any action but ACCEPT counts, because it can be a security group.
+ */
 async function canRefuse(api: Api, path: string): Promise<boolean> {
   const rules = await api.call<Settings[]>("GET", `${path}/firewall/rules`);
   return rules.some(({ enable, action }) => Number(enable) > 0 && action !== "ACCEPT");

@@ -1,7 +1,7 @@
 /**
- * The provider's firewall resources, which earlier releases have stored. Deleting them would delete the whole IP set,
- * and rules by their former position. The engine only skips that if the state has `retainOnDelete`, so they are
- * registered again before they can be dropped.
+ * Handles the firewall resources of Pulumi's Proxmox VE provider, which earlier Orrery versions stored in the state.
+ * Deleting them would delete the whole IP set, and rules by their former position. Pulumi only skips that if the state
+ * has `retainOnDelete`, so they are registered again with that option before they are dropped.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall (`ipSetDelete`, `RulesDelete`).
  */
 import { FirewallLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewallLegacy.js";
@@ -22,12 +22,12 @@ function storedIn(context: ApiContext) {
 
 /**
  * Returns what these resources have deployed; undefined if the state has none.
- * @param ranges of the stack file. After a refresh, the state also has the members of administrators
+ * @param ranges those in the stack file. Only they count, because a refresh also stores administrators' members
  */
 export function formerFirewall(context: ApiContext, ranges: string[]): FormerFirewall | undefined {
   const { options, set, rules } = storedIn(context);
   if (!options && !set && !rules) return undefined;
-  // Without the options, the provider can have adopted an existing set.
+  // Only claim the members if the state also has the options. Otherwise, the provider may have adopted an existing set.
   const members = ((options && set?.cidrs) ?? []) as { name: string }[];
   return {
     inputPolicy: options?.inputPolicy as string | undefined,
@@ -36,7 +36,9 @@ export function formerFirewall(context: ApiContext, ranges: string[]): FormerFir
   };
 }
 
-/** Registers those that the state has, so that they never change or delete anything. */
+/**
+ * Registers the former resources that the state has, with options that keep them from changing or deleting anything.
+ */
 export function retainFormerResources(context: ApiContext, opts: pulumi.CustomResourceOptions): pulumi.Resource[] {
   const { options, set, rules } = storedIn(context);
   const retained = (...ignoreChanges: string[]) => ({ ...opts, retainOnDelete: true, ignoreChanges });

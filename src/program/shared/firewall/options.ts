@@ -7,7 +7,9 @@ export interface Options {
 }
 
 export interface SavedOptions {
-  /** Values before the first change. The policy is `unknown` if it was overwritten without a record. */
+  /**
+   * Values before Orrery's first change. The policy is `unknown` if an earlier version overwrote it without saving it.
+   */
   before: Options;
   /** Values that the program has set last. */
   own: Options;
@@ -38,7 +40,9 @@ export function originalOptions(now: Options, saved: SavedOptions | undefined): 
   return saved && isSame(now, saved.own) && saved.before.policy_in !== "unknown" ? saved.before : now;
 }
 
-/** Returns the options of an enabled firewall. Only a change in the stack file opens a closed one. */
+/**
+ * Returns the options of an enabled firewall. A DROP or REJECT policy only becomes ACCEPT if the stack file changes.
+ */
 export function enabledOptions(
   now: Options,
   saved: SavedOptions | undefined,
@@ -46,7 +50,7 @@ export function enabledOptions(
   deployed?: Policy,
 ): Options {
   const original = originalOptions(now, saved);
-  // Enabling the firewall would otherwise start to drop connections.
+  // Use ACCEPT if a disabled firewall has no policy, because enabling it would otherwise start to drop connections.
   const kept = !isOn(original) && original.policy_in === "unset" ? "ACCEPT" : original.policy_in;
   const policy = wanted.inputPolicy ?? kept;
   const staysClosed = policy === "ACCEPT" && isClosed(now) && deployed && deployed.inputPolicy === wanted.inputPolicy;

@@ -74,7 +74,7 @@ export class FirewallRequests {
     return this.api.call("POST", `${root}/ipset`, { name, comment, ...(exists ? { rename: name } : {}) });
   }
 
-  /** Proxmox VE refuses this if the set has members. */
+  /** Deletes an IP set. Proxmox VE refuses that if the set has members. */
   deleteSet(name: string): Promise<unknown> {
     return this.api.call("DELETE", `${root}/ipset/${name}`);
   }

@@ -3,13 +3,16 @@ import { memberComment, ownPrefix, ruleText, save, savedSet } from "./changes.ts
 import { type Policy, parseSaved, savedText } from "./options.ts";
 import type { Firewall, FirewallRequests } from "./requests.ts";
 
-/** Firewall that the provider's resources of an earlier release have deployed. */
+/** The firewall that an earlier Orrery version has deployed with the resources of Pulumi's provider. */
 export interface FormerFirewall extends Policy {
   ranges: string[];
   hasRules: boolean;
 }
 
-/** Gives the entries of an earlier release their comments. Returns the changes, and the firewall after them. */
+/**
+ * Marks the entries of an earlier Orrery version as Orrery's own, with comments. Returns the changes, and the firewall
+ * after them.
+ */
 export function takeOver(requests: FirewallRequests, found: Firewall, former: FormerFirewall) {
   const changes: Change[] = [];
   const members = found.members.map(({ cidr, comment }) => {

@@ -172,7 +172,7 @@ function movedProblem({ node, member, before }: MovedNode): Problem | undefined 
     const message = `${name} is deployed as a ${before.role} and cannot change its role in one step`;
     return { path: member.path.replace(/suffix$/, "role"), value: role, message, allowed: before.role, hint };
   }
-  // Refuse a switch between VM and bare metal, because the old machine would keep running with the same address.
+  // Refuse a switch between VM and bare metal: a bare-metal machine would keep running with the VM's address.
   if (isOtherMachine(before, node) && (before.vmId === undefined || !vm)) {
     const [old, next] = vm ? ["a bare-metal machine", "a VM"] : [`VM ${before.vmId}`, "a bare-metal machine"];
     return { path: member.path, message: `${name} is deployed as ${old} and cannot become ${next} in one step`, hint };

@@ -19,8 +19,7 @@ export function kernelDiskWarnings(config: ClusterConfig, nodes: readonly NodePl
     );
   const paths = leavesOf(config).flatMap(({ leaf, path }) => {
     if (path[0] === "metal" && path[2] === "installDisk" && !awaitsInstallation(path[1])) return [];
-    // Skip install disks in `kept`, the configuration of imported nodes. It no longer applies once a node is
-    // reinstalled.
+    // Skip install disks in `kept`, because a node is removed from `kept` before it is installed again.
     if (path[0] === "kept" && path.includes("install")) return [];
     return hasKernelName(isShortName(path) ? `/dev/${String(leaf).replace(/^\^/, "")}` : leaf) ? pathOf(path) : [];
   });
