@@ -19,7 +19,7 @@ export interface CommandRun {
 }
 
 /**
- * Passes the options of the command `orrery` through a project's `index.ts` to Orrery's program. `src/cli/engine/entry.ts`
- * sets it. It is empty under the Pulumi CLI.
+ * Passes the options of the command `orrery` through a project's `index.ts` to Orrery's program.
+ * `src/cli/engine/entry.ts` sets it. It is empty under the Pulumi CLI.
  */
 export const commandRun = new AsyncLocalStorage<CommandRun>();

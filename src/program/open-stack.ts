@@ -35,7 +35,9 @@ export interface OpenedStack {
   resources: ReturnType<typeof collectResources>;
 }
 
-/** @throws pulumi.RunError if a flag, an older checkout, a wrong endpoint or a condition of the cluster forbids the run */
+/**
+ * @throws pulumi.RunError if a flag, an older checkout, a wrong endpoint or a condition of the cluster forbids the run
+ */
 export async function openStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<OpenedStack> {
   const { folder, mode, own } = options;
   warnOfSettings(stack, folder);

@@ -1,7 +1,8 @@
 /**
  * Decides which facts about add-ons (namespace, delivery tool, Helm values) a run records in the Pulumi state.
  * A value that can't change after the installation stays as recorded. If it isn't recorded yet, a new add-on takes it
- * from the plan. A deployed add-on only does so if it's known to run with the planned values. Pure functions.
+ * from the plan. A deployed add-on only does so if it's known to run with the planned values, because a state can
+ * already be wrong. Pure functions.
  */
 import type { AddonPlan, Values } from "../../addons/addon.ts";
 import { deployedValue } from "../../addons/delivery/deployed-values.ts";

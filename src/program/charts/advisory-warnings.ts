@@ -1,4 +1,7 @@
-/** Warns about versions with a known vulnerability or without support, and names the line that fixes each. Pure functions. */
+/**
+ * Warns about versions with a known vulnerability or without support, and names the line that fixes each. Pure
+ * functions.
+ */
 
 import { hasAddonFile } from "../../addons/plan/addon-folder.ts";
 import { type Advisory, advisories, faultsOf, fixOf } from "../../addons/versions/advisories.ts";
@@ -45,7 +48,10 @@ interface Running {
   inGit: Objects;
 }
 
-/** Returns one warning for each planned version, however many faults it has, and however many downstream clusters have it. */
+/**
+ * Returns one warning for each planned version, however many faults it has, and however many downstream clusters have
+ * it.
+ */
 export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = advisories): string[] {
   return warningsOf(plannedFaults(plan, known));
 }

@@ -100,7 +100,9 @@ export function deliveringObjects({ managed = [] }: Pick<ChartsPlan, "managed">)
   return [...new Set(managed.map(({ deliveredBy }) => deliveredBy))].flat();
 }
 
-/** Returns the edit that gives a chart another version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`. */
+/**
+ * Returns the edit that gives a chart another version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`.
+ */
 export function versionEdit({ source, clusterPath, releasePath }: PlannedChart, version: string): string {
   return source === "cluster"
     ? `${clusterPath}.version to ${version}`

@@ -62,7 +62,7 @@ export function stagedChanges(
   );
 }
 
-/** Returns why each change waits for another cluster, except for the health of that cluster. */
+/** Returns why each change waits for the staging cluster, from its state alone. `liveCauses` checks its health. */
 function chartWaits(
   after: string,
   soak: string,
@@ -114,7 +114,7 @@ export function waitingCharts(
 }
 
 /**
- * Decides which charts keep their version. Only reads the other cluster if a version changes.
+ * Decides which charts keep their version. Only reads the staging cluster if a version changes.
  * @param releaseWait why all charts wait, if the cluster keeps its release
  */
 export async function holdCharts(
@@ -144,7 +144,10 @@ export async function holdCharts(
   return { heldCharts, warnings: [...warnings, ...untried] };
 }
 
-/** Asks the other cluster, in which a chart can have failed, or been rolled back or uninstalled, since its last `up`. */
+/**
+ * Returns why a change must wait, judging by the running staging cluster. A chart there can have failed, or been rolled
+ * back or uninstalled, since that cluster's last `up`.
+ */
 async function liveCauses(
   after: string,
   predecessor: Deployed,
@@ -196,8 +199,8 @@ function staged(
 }
 
 /**
- * Returns how to pin the current version. It prefers the cluster's own setting, because the other cluster with the same
- * release may be unable to downgrade.
+ * Returns how to pin the current version. It prefers the cluster's own setting, because a staging cluster that shares
+ * the release may be unable to downgrade.
  */
 function holdHint({ from, clusterPath, releasePath }: ChangedChart): string {
   const setting = clusterPath ? `${clusterPath}.version` : `${releasePath} in ${stackFileName(sharedStack)}`;

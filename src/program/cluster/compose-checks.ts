@@ -1,4 +1,6 @@
-/** Checks what a user's function `compose` passes and returns. Node.js runs a site's program without checking its types. */
+/**
+ * Checks what a user's function `compose` passes and returns. Node.js runs a site's program without checking its types.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../../config/is-object.ts";
 import { bestEffort } from "../../model/observation.ts";

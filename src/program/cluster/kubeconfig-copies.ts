@@ -34,8 +34,9 @@ export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
 }
 
 /**
- * Deletes the files that are named like the provider's copies, belong to this user, and contain the client key of one of
- * the `originals`. They must be newer than `sinceMs`, or older than each running provider, like those of a killed run.
+ * Deletes the files that are named like the provider's copies, belong to this user, and contain the client key of one
+ * of the `originals`. They must be newer than `sinceMs`, or older than each running provider, like those of a killed
+ * run.
  * @param running the user's running processes; without them, only files newer than `sinceMs` are deleted
  */
 export function deleteCopies(

@@ -7,7 +7,9 @@ import type { Outputs, ProgramOptions } from "../options.ts";
 
 type Options = Pick<ProgramOptions, "own" | "mode" | "caller">;
 
-/** Whether a cluster has `protect`: in its settings, or in the options of `Cluster` or of one of the four components. */
+/**
+ * Whether a cluster has `protect`: in its settings, or in the options of `Cluster` or of one of the four components.
+ */
 export class Protection {
   private readonly stack: string;
   private readonly options: Options;

@@ -41,8 +41,8 @@ export function beforeAddons(
 }
 
 /**
- * Ends a run with `--continue-on-error` in which a step of the nodes has failed. The engine would skip all add-ons, but it
- * crashes when it skips their provider.
+ * Ends a run with `--continue-on-error` in which a step of the nodes has failed. Pulumi would skip all add-ons, but it
+ * crashes when it skips their Kubernetes provider.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step.go (`SameStep.Skip`, `dryRunOutputs`).
  */
 async function requireNodeSteps({ ready, kubeconfig }: TalosCluster): Promise<void> {

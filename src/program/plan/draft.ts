@@ -44,7 +44,10 @@ export interface Draft {
   config: ClusterConfig;
   /** The settings of the stack `shared` as deployed. `site.shared` has those in the file. */
   shared: SharedConfig;
-  /** `existing.deployed`, except during an import: the state does not show yet which settings the cluster already has. */
+  /**
+   * The same as `existing.deployed`, but undefined during an import, when the state does not show yet which settings
+   * the cluster has.
+   */
   known: MaybeObserved | undefined;
   /** The objects that are deployed, or in the repository. */
   delivered: ReturnType<typeof deliveredIn>;

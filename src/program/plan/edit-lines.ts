@@ -18,7 +18,10 @@ export function withEditLines(problems: Problem[], stack: string, config: unknow
   });
 }
 
-/** Returns false if an edit enables an add-on that has a required setting or erases disks, or would replace the user's entry for it. */
+/**
+ * Returns false if an edit enables an add-on that has a required setting or erases disks, or would replace the user's
+ * entry for it.
+ */
 function canBePasted({ set }: Edit, config: unknown): boolean {
   return Object.keys(set).every((path) => {
     const [, name] = /(?:^|\.)addons\.([^.]+)$/.exec(path) ?? [];

@@ -3,7 +3,10 @@ import { type Problem, pathOf, problemIf, type SharedConfig } from "../../config
 import { nodesOf } from "./host-capacity.ts";
 import type { Side } from "./site.ts";
 
-/** Returns the conflicts of the first stack. Names identify VMs, DHCP leases, DNS records and contexts in the whole site. */
+/**
+ * Returns the conflicts of the first stack. Names identify VMs, DHCP leases, DNS records and contexts in the whole
+ * site.
+ */
 export function nameProblems(own: Side, other: Side, shared: SharedConfig): Problem[] {
   const theirs = other.config.downstream?.clusters ?? {};
   const { id } = own.config;

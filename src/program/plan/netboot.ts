@@ -1,4 +1,7 @@
-/** Plans the bare-metal machines that Tinkerbell boots: those of the cluster itself, and those of other stacks. Pure functions. */
+/**
+ * Plans the bare-metal machines that Tinkerbell boots: those of the cluster itself, and those of other stacks. Pure
+ * functions.
+ */
 
 import { installedMachine } from "../../../components/talos-image/image-plan.ts";
 import { schematicId, schematicOf } from "../../../components/talos-image/schematic.ts";

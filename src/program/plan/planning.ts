@@ -46,7 +46,7 @@ export interface Planning {
   secrets?: (plan: ClusterPlan) => { beforeAddons?: Expected[]; afterAddons?: Expected[] };
   /** Returns the keys of secrets that the cluster takes from the stack `shared`, unless it has its own. */
   inheritedKeys?: (config: ClusterConfig, shared: SharedConfig) => string[];
-  /** Returns the texts that configure other devices for the plan, by the name of their part in the command `network`. */
+  /** Returns configuration for other devices, such as routers, keyed by the name of its part in `orrery network`. */
   networkTexts?: (plan: ClusterPlan, shared: SharedConfig) => Record<string, string>;
 }
 

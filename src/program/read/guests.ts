@@ -42,7 +42,8 @@ export async function listGuests(groups: readonly ConnectedGroup[], nodes?: Depl
 }
 
 /**
- * Returns a warning if a guest of another group is a running copy of a node, such as one on a lost host that has returned.
+ * Returns a warning if a guest of another group is a running copy of a node, such as one on a lost host that has
+ * returned.
  * @throws pulumi.RunError if the node's VM was moved there, because it would count as deleted
  */
 export function checkCopy(other: Guest, deployed: readonly Guest[], guests: readonly Guest[]): string | undefined {
@@ -94,7 +95,10 @@ async function guestsOf({ provider }: ConnectedGroup, deployed: Guest[]): Promis
   }
 }
 
-/** Returns the deployed VMs that can still exist although Proxmox VE lists no guest, because the credentials lack `VM.Audit`. */
+/**
+ * Returns the deployed VMs that can still exist although Proxmox VE lists no guest, because the credentials lack
+ * `VM.Audit`.
+ */
 export async function hiddenVms(api: Pick<ProxmoxApi, "call">, deployed: Pick<Deployed, "nodes">): Promise<Guest[]> {
   const found = vmsOf(deployed).map(async (vm) =>
     (await hiddenGuestReason(clientOf(api, vm.host), vm.vmId)) === undefined ? [] : [vm],

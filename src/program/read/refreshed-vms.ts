@@ -1,6 +1,6 @@
 /**
- * Reads the settings of VMs that users change in Proxmox VE before they change the stack file. A preview does not save its
- * refresh, so the program would check the plan against the state from before it.
+ * Reads the VM settings that users can change in Proxmox VE before they update the stack file. A preview does not save
+ * its refresh, so the program would otherwise check the plan against outdated settings.
  */
 
 import type { Observed, ObservedNode } from "../../model/observed.ts";

@@ -58,7 +58,9 @@ export function canKeepRelease(config?: ClusterConfig): boolean {
   return !config || Boolean(config.after || config.rollout.canaries?.length);
 }
 
-/** Returns releases that share the boot image of another release, but get their installer from another Image Factory. */
+/**
+ * Returns releases that share the boot image of another release, but get their installer from another Image Factory.
+ */
 export function otherFactories(config: SharedConfig, current: Record<string, KeptImage>): Record<string, KeptImage> {
   const factoryOf = ({ image }: Release) => (image.source === "factory" ? new URL(image.url).host : undefined);
   return Object.fromEntries(

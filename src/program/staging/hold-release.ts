@@ -70,7 +70,9 @@ export async function holdRelease(
   return { published: withKept, reason, wait };
 }
 
-/** Returns whether an interrupted run has begun with this release. It then continues, even if staging is unhealthy now. */
+/**
+ * Returns whether an interrupted run has begun with this release. It then continues, even if staging is unhealthy now.
+ */
 function hasBegun(next: Release, current: ReleaseRecord, upgradingTo: Versions | undefined): boolean {
   // An interrupted first `up` has stored no boot image (`published`), and `current` has the versions that it began
   // with.

@@ -17,8 +17,8 @@ export function isSameRelease(record: ReleaseRecord | undefined, release: Releas
 }
 
 /**
- * Returns the facts of the stack `shared` as if the release with this name were still the recorded one. A plan from them
- * upgrades nothing. Returns undefined if the record is incomplete.
+ * Returns the outputs of the stack `shared`, with the named release replaced by the one that the cluster runs, so that
+ * a plan from them upgrades nothing. Returns undefined if the record is incomplete.
  */
 export function withCurrentRelease(
   published: SharedFacts,

@@ -84,7 +84,8 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
     charts: sortedReleases(reports.charts),
     overrides: record.overrides,
     moves: [...movesOf(stack, changes, comparison?.after.addons ?? []), ...downstreamMovesOf(stack, changes)],
-    // Pulumi shows all warnings. The summary repeats those of charts, and those with effects, such as the replacement of machines.
+    // Pulumi shows all warnings. The summary repeats those of charts, and those with effects, such as the replacement
+    // of machines.
     warnings: [
       ...warningTexts(reports.charts),
       ...[...reports.reported.warnings.values()].flatMap(({ text, effects, reason }) =>

@@ -49,9 +49,15 @@ export interface Plan {
   stack: string;
   /** Changes of the run; in a preview, planned ones. */
   changes: Change[];
-  /** Changes inside new and changed charts, as planned; in a preview, and in an `up` that has succeeded. @default none */
+  /**
+   * Changes inside new and changed charts, as planned; in a preview, and in an `up` that has succeeded.
+   * @default none
+   */
   charts?: ReleaseChanges[];
-  /** Reasons for the changes that come from a newer Orrery; in a preview, and in an `up` that has succeeded. @default none */
+  /**
+   * Reasons for the changes that come from a newer Orrery; in a preview, and in an `up` that has succeeded.
+   * @default none
+   */
   fixes?: string[];
   /** Steps of the planned upgrade; only in a preview. */
   upgrade?: string;

@@ -15,7 +15,7 @@ export function plannedEffects({ changes, comparison }: Plan, reported: Reported
   const ofChanges = changes.flatMap(({ urn }) => {
     const change = reported.changes.get(urn);
     if (!change) return [];
-    // Another version of Talos needs a reboot, even if the preview could not ask any node.
+    // Assume a reboot for a new Talos version, even if the preview could not ask any node.
     const isUpgraded = change.impact === "unknown" && hasNewTalos && !upgrade;
     return effectsOfChange(nameOf(urn), isUpgraded ? { what: "upgrade of Talos", impact: "reboot" } : change);
   });

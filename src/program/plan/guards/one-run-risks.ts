@@ -27,7 +27,10 @@ export function missingConsent(
   return key;
 }
 
-/** Returns the keys that an `up` does not use up, because their change only happens with a push, which can follow it. */
+/**
+ * Returns the keys that an `up` does not use up, because their change only happens with a Git push, which can come
+ * later.
+ */
 export function pendingRisks({ acceptRisks, downstream }: ClusterConfig): string[] {
   if (downstream?.delivery !== "git") return [];
   return Object.entries(downstream.clusters).flatMap(([name, cluster]) =>

@@ -1,7 +1,8 @@
 /**
  * Finds firewall rules that aren't Orrery's, and that have no effect until the data center's firewall is enabled.
- * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/Firewall.pm (`compile_iptables_filter`: a guest is filtered if
- * its options and a network device enable the firewall, and its default input policy is DROP), src/PVE/API2/Firewall.
+ * Source: github.com/proxmox/pve-firewall, 6.0.4: src/PVE/Firewall.pm (`compile_iptables_filter`: a guest is filtered
+ * if its options and a network device enable the firewall, and its default input policy is DROP),
+ * src/PVE/API2/Firewall.
  */
 
 import { observe } from "../../../model/observation.ts";

@@ -2,7 +2,8 @@
  * Handles the firewall resources of Pulumi's Proxmox VE provider, which earlier Orrery versions stored in the state.
  * Deleting them would delete the whole IP set, and rules by their former position. Pulumi only skips that if the state
  * has `retainOnDelete`, so they are registered again with that option before they are dropped.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall (`ipSetDelete`, `RulesDelete`).
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall (`ipSetDelete`,
+ * `RulesDelete`).
  */
 import { FirewallLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewallLegacy.js";
 import { IpsetLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/ipsetLegacy.js";

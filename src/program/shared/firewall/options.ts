@@ -35,7 +35,9 @@ export function isSame(one: Options, other: Options): boolean {
   return one.enable === other.enable && one.policy_in === other.policy_in;
 }
 
-/** Returns the options from before the first change, unless they are unknown or an administrator has changed them since. */
+/**
+ * Returns the options from before the first change, unless they are unknown or an administrator has changed them since.
+ */
 export function originalOptions(now: Options, saved: SavedOptions | undefined): Options {
   return saved && isSame(now, saved.own) && saved.before.policy_in !== "unknown" ? saved.before : now;
 }

@@ -1,4 +1,6 @@
-/** Finds load-balancer ranges from which a service can get the network or the broadcast address of the nodes' subnet. */
+/**
+ * Finds load-balancer ranges from which a service can get the network or the broadcast address of the nodes' subnet.
+ */
 
 import type { Problem } from "../../../../config/problems.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";

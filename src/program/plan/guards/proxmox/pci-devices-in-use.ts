@@ -11,8 +11,8 @@ import type { Deployed, NodePlan } from "../../../../model/facts.ts";
 import { competesWith, type DeviceUse, devicesOn, deviceUses } from "../../../../talos/nodes/node-devices.ts";
 
 /**
- * Returns the devices that a removed node still has. Pulumi deletes its VM last, and Proxmox VE does not start another VM
- * with the device before that. Paths are relative to `orrery:cluster`.
+ * Returns the devices that a removed node still has. Pulumi deletes its VM last, and Proxmox VE does not start another
+ * VM with the device before that. Paths are relative to `orrery:cluster`.
  */
 export function heldDeviceProblems(
   { nodes }: Deployed,

@@ -207,7 +207,9 @@ export function removedClusterProblems({ urns }: Deployed, config: ClusterConfig
     }));
 }
 
-/** Refuses to take the gateway from running machines, unless the stack file confirms that another router has taken over. */
+/**
+ * Refuses to remove the router of running machines, unless `allowDataLoss` confirms that another one has taken over.
+ */
 export function removedRouterProblems(
   { urns }: Deployed,
   { network, downstream, allowDataLoss }: ClusterConfig,

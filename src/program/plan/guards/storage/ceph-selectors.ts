@@ -1,6 +1,6 @@
 /**
- * Keeps Ceph from the disks that proxmox-csi attaches for pods. Rook takes any selected disk that looks empty, as a new or
- * a raw volume does. Pure functions.
+ * Asks the user to fix or accept a disk selection with which Ceph could erase the disks that proxmox-csi attaches for
+ * pods. Rook takes any selected disk that looks empty, as a new or a raw volume does. Pure functions.
  */
 import { selectsDevice } from "../../../../addons/ceph-disks.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";

@@ -97,7 +97,10 @@ function moveHint(before: Deployed["nodes"], config: ClusterConfig, nodes: NodeP
   return `move ${moved.map(({ text }) => text).join(", ")} in Proxmox VE (Hardware > Disk Action > Move Storage), run ${cli("pulumi")} refresh, then run \`up\`${restart}`;
 }
 
-/** Returns the VMs to which the provider would attach the volume of a pod as a disk of the node, while the pod uses it. */
+/**
+ * Refuses a VM whose state has a pod's volume in place of one of the node's own disks. Pulumi's provider would attach
+ * that volume to the VM as its disk, while the pod uses it.
+ */
 export function takenDiskProblems(
   stack: string,
   { nodes }: Deployed,

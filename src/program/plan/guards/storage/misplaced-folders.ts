@@ -1,5 +1,6 @@
 /**
- * Compares the folders of an add-on with the disks of its nodes. Talos creates a missing folder on the system disk. Pure functions.
+ * Finds data folders of an add-on that would be on the system disk, where Talos creates any folder that has no volume.
+ * Pure functions.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/kubelet.go.
  */
 import type { AddonPlan, ClusterFacts, NodePlan } from "../../../../addons/addon.ts";

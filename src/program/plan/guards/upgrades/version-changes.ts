@@ -130,8 +130,8 @@ export function replacementProblems(
 }
 
 /**
- * Returns a problem if a release has another name for the network interface of running VMs: after an upgrade, they start
- * with their previous configuration.
+ * Refuses a `platform` or `kernelArguments` that would rename the network interface of running VMs. After an upgrade,
+ * they boot with their previous configuration, which has the old name.
  */
 export function interfaceProblems(
   { release: before, nodes: deployed }: MaybeObserved,
