@@ -14,7 +14,7 @@ export interface Condition {
   kind: "shutdown" | "maintenance" | "import" | "restore" | "rotation" | "upgrade";
   /** `host pve01 is in maintenance`. */
   text: string;
-  /** Command line that ends it. */
+  /** Command line that ends the condition. */
   next: string;
   /** Host in maintenance. */
   host?: string;
@@ -28,11 +28,14 @@ export interface Condition {
   migrated?: string[];
 }
 
-/** The places in which commands record conditions. */
+/** The sources from which conditions are derived. */
 interface Records {
   /** Resources in the state of the stack. */
   resources: readonly { type: string; outputs?: Record<string, unknown> }[];
-  /** The cluster in that state. Maintenances and shutdowns are only found if its nodes have `live`. */
+  /**
+   * The cluster in that state. Maintenances and shutdowns are only found if its nodes have `live`, the VM as Proxmox VE
+   * reports it now.
+   */
   deployed: Pick<MaybeObserved, "nodes" | "upgradingTo" | "canaries" | "offlineHosts">;
   /** A restore that can continue. @default none */
   restore?: { startedAt: string; snapshot?: string };
@@ -77,7 +80,10 @@ export function conditionsOf(stack: string, records: Records): Condition[] {
   return found;
 }
 
-/** Returns the hosts in maintenance if etcd has no quorum without the control planes that `power-on` leaves off there. */
+/**
+ * Returns the hosts in maintenance that etcd needs for its quorum: `power-on` does not start control plane nodes on
+ * such hosts. Empty if the other control plane nodes are a majority.
+ */
 export function hostsWithQuorum(controlPlanes: readonly Partial<LiveNode>[]): string[] {
   const held = controlPlanes.flatMap(({ host, maintainedHost, isRunning }) =>
     host && host === maintainedHost && !isRunning ? host : [],
@@ -119,7 +125,7 @@ export function describeCondition({ text, next, stopped = [], drained = [], migr
   return nodes ? `${text} (${nodes}); to end this, run \`${next}\`` : `${text}; to finish it, run \`${next}\``;
 }
 
-/** Returns the state of a node that is not available on purpose; undefined for others. */
+/** Returns "shut down" or "in maintenance" for a node that is unavailable on purpose; undefined for other nodes. */
 export function plannedAbsence(conditions: readonly Condition[], node: string): string | undefined {
   const found = conditions.find(({ stopped = [], drained = [] }) => [...stopped, ...drained].includes(node));
   return found && (found.kind === "shutdown" ? "shut down" : "in maintenance");

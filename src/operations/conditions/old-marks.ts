@@ -1,6 +1,6 @@
 /**
- * Finds outdated shutdown marks on VMs.
- * A VM that its host has started after a `shutdown` keeps its mark, so its next crash would count as a shutdown.
+ * Finds VMs that still have the Proxmox VE tag (the mark) with which the `shutdown` command notes that they are off on
+ * purpose. A VM that its host has started since then keeps the tag, so its next crash would count as a shutdown.
  */
 
 import type { MaybeObserved } from "../../model/observed.ts";

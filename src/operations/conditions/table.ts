@@ -1,12 +1,14 @@
 /**
- * Defines which commands can run during each condition of a cluster. The command that ends a condition is only refused
- * in the columns before that condition, so the user always has a command that can run.
+ * Defines which commands can run during each condition of a cluster, such as a shutdown or an unfinished upgrade. The
+ * command that ends a condition is only refused in the columns to the left of that condition, so the user always has a
+ * command that can run.
  */
 import type { Condition } from "./conditions.ts";
 
 /**
  * The conditions in the table.
- * A maintenance has two columns, because a cluster whose nodes were all migrated is still complete.
+ * A host's maintenance has two columns, `drained` and `migrated`, because a cluster whose VMs were all migrated to
+ * other hosts still has all its nodes.
  */
 export const columns = ["shutdown", "drained", "migrated", "import", "restore", "rotation", "upgrade"] as const;
 
@@ -46,7 +48,7 @@ export type Action = keyof typeof table;
 
 const ofUp: Action[] = ["up", "up with changes", "up that changes nodes", "up --refresh", "upgrade"];
 
-/** Rows of each command of the Orrery CLI. Plain `pulumi` has those of `preview`, `up` and `destroy`. */
+/** The table rows that apply to each Orrery command. Plain `pulumi` uses the rows of `preview`, `up` and `destroy`. */
 export const rowsOf: Record<string, readonly Action[]> = {
   preview: ofUp,
   up: ofUp,
@@ -101,14 +103,15 @@ export const wayOut: Record<Condition["kind"], Action> = {
 };
 
 /**
- * Returns the conditions that must end before an action, in their order. They include those that prevent the end of
- * another one.
+ * Returns the conditions that must end before an action can run, in the order in which to end them. This includes
+ * conditions that only block the command that ends another listed condition.
  * @param nodes that the action needs or changes
  */
 export function obstaclesTo(action: Action, conditions: readonly Condition[], nodes: readonly string[] = []) {
   const found: Condition[] = [];
   for (const condition of conditions.toReversed()) {
-    // A maintenance only precedes a shutdown if the cluster cannot start without its host.
+    // A maintenance is only listed before a shutdown if the cluster cannot start without the host. It must then end
+    // first.
     const isFirst = found.some(
       ({ kind }) => kind === "shutdown" || refuses(condition, wayOut[kind], condition.stopped ?? []),
     );
@@ -140,7 +143,8 @@ function refuses(condition: Condition, action: Action, nodes: readonly string[])
 function columnsOf({ kind, stopped = [], drained = [], migrated = [] }: Condition): [Column, string[]][] {
   if (kind !== "maintenance") return [[kind, stopped]];
   const found: [Column, string[]][] = [];
-  // A node that `resume` has started stays drained until it is healthy, which can need a restore.
+  // The column only counts stopped nodes as affected. A node that `resume` has started stays drained until it is
+  // healthy, so it must not block the restore that it may need.
   if (stopped.length + drained.length > 0) found.push(["drained", stopped]);
   if (migrated.length > 0) found.push(["migrated", migrated]);
   return found;

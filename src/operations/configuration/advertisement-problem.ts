@@ -7,8 +7,9 @@ import { type AddressStatus, parseResources, type RouteStatus, type TalosType } 
 import type { Talosctl } from "../clients/talosctl.ts";
 
 /**
- * Rejects disabling router advertisements on a link that has a prefix or a route only from them, unless the node's `sysctls`
- * ask for it. The node would lose them when they expire, long after its health checks.
+ * Rejects disabling IPv6 router advertisements on a link that gets a prefix or a route only from them, unless the
+ * user's `sysctls` ask for that. The node would lose the address or route when it expires, long after its health
+ * checks.
  */
 export async function advertisementProblem(
   node: GateNode,
@@ -41,7 +42,7 @@ function disabledLinks(configuration: string): string[] {
   );
 }
 
-/** Returns the automatic addresses in whose prefix the link has no other address. */
+/** Returns the link's autoconfigured (SLAAC) addresses in whose prefix the link has no other address. */
 function lostAddresses(link: string, addresses: readonly AddressStatus[]): string[] {
   const isAutomatic = ({ flags = "" }: AddressStatus) => /mngmtmpaddr|temporary/.test(flags);
   const own = addresses.filter(({ linkName }) => linkName === link);

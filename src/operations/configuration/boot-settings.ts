@@ -5,12 +5,13 @@ import { namingOf } from "./host-name.ts";
 import { changesStartSettings } from "./start-settings.ts";
 
 /**
- * Returns whether a change needs a reboot, even if Talos applies it without one. From 1.14 on, Talos never reboots itself.
+ * Returns whether Orrery must reboot a node for a configuration change that Talos applies without a reboot. From 1.14
+ * on, Talos never reboots for a change by itself.
  * Source: github.com/siderolabs/talos, v1.14.1: v1alpha1_server.go (`ApplyConfiguration`).
  * @param talos version that the node runs
  */
 export function changesBootSettings(running: string, next: string, talos: string): boolean {
-  // No version reboots for another host name, but pods must not run during that change.
+  // No Talos version reboots for a new host name, but pods must not run during that change, so it counts too.
   const isRenamed = !isDeepStrictEqual(namingOf(running), namingOf(next));
   return isRenamed || changesStartSettings(foldedDocumentsOf(running), foldedDocumentsOf(next), talos);
 }
@@ -28,7 +29,10 @@ export function changesOnlyInstaller(running: string, next: string): boolean {
   return isDeepStrictEqual(changedPathsOf(running, next), ["machine.install.image"]);
 }
 
-/** Source: github.com/siderolabs/talos, v1.13.9: `CanApplyImmediate` in internal/app/machined/pkg/runtime/v1alpha1. */
+/**
+ * Matches the settings that Talos up to 1.13 applies without a reboot.
+ * Source: github.com/siderolabs/talos, v1.13.9: `CanApplyImmediate` in internal/app/machined/pkg/runtime/v1alpha1.
+ */
 const immediate = new RegExp(
   `^(debug|cluster|machine\\.(${[
     "ca|acceptedCAs|time|certSANs|install|network|sysfs|sysctls|logging|controlPlane|kubelet|kernel|registries|pods",

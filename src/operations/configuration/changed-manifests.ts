@@ -1,6 +1,7 @@
 /**
- * Finds edits of Talos' manifests that reach no existing object. Orrery cannot observe them later, because other tools
- * often take these objects over.
+ * Warns about edits of Talos' bootstrap manifests, which have no effect because Talos only creates missing objects. The
+ * warning comes with the edit: a later comparison with the cluster is impossible, because other tools often take these
+ * objects over.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/manifest_apply.go.
  */
 import { isDeepStrictEqual } from "node:util";

@@ -7,19 +7,22 @@ import { below, isPublic, type Place, type PublicValues } from "./public-values.
 const hidden = "[hidden]";
 const longestValue = 300;
 
-/** Images whose tags follow from the release. No patch contains them. */
+/** Matches the Kubernetes images. Orrery sets their tags from the cluster's version, so no user's patch has them. */
 const kubernetesImage = /^(ghcr\.io\/siderolabs\/kubelet|registry\.k8s\.io\/kube-[a-z-]+):v[\d.]+$/;
 
 type Changes = ReturnType<typeof changesOf>;
 
-/** Returns a function that tests whether the release has set a value. No patch can set the installer. */
+/**
+ * Returns a function that tests whether a value is an image that Orrery derives from the cluster's versions: the Talos
+ * installer, which no patch can set, or a Kubernetes image.
+ */
 function releaseTest(running: string, next: string): (keys: readonly PropertyKey[], value: unknown) => boolean {
   const installers = [running, next].map((text) => versionsIn(text).installer);
   return (keys, value) =>
     keys.at(-1) === "image" && (installers.includes(String(value)) || kubernetesImage.test(String(value)));
 }
 
-/** Returns the changes other than those of versions. */
+/** Returns the changed settings, except for the images that follow from the Talos and Kubernetes versions. */
 export function patchedSettings(running: string, next: string): Changes {
   const isOfRelease = releaseTest(running, next);
   return changesOf(running, next).filter(
@@ -44,13 +47,14 @@ export function changedValues(
     }
     const text = String(value);
     if (!isPublic(record, place, value) && !isOfRelease(place.keys, text)) return hidden;
-    // In a file, a secret in plain text can have any form.
+    // Only show the size of a multi-line value: it is probably a file, which can contain a secret in any format.
     return text.trim().includes("\n") ? `[${Buffer.byteLength(text)} bytes]` : JSON.stringify(value);
   };
   return changes.map(({ name, document, path, before, after }) => {
     const place = { document, keys: path.filter((key) => typeof key === "string") };
     const planned = format(after, place, known.after);
-    // The old value of a setting that becomes a secret is probably one too.
+    // If the new value is hidden, the old value is probably a secret too, so only values that are still public are
+    // shown.
     const old = format(before, place, planned.includes(hidden) ? known.after : `${known.before} ${known.after}`);
     return `${name}: ${shortened(old, planned)} -> ${shortened(planned, old)}`;
   });

@@ -48,7 +48,8 @@ export async function configurationProblem(
     (await advertisementProblem(node, running, next, talosctl));
   const ranges = rangeProblem(running, next);
   if (own || !ranges) return own;
-  // A node that was added together with other ranges can still get those of the cluster.
+  // Allow changed pod and service ranges if the (other) control plane nodes already have them. This corrects a node
+  // that has joined with different ranges.
   const others = controlPlanesOf(nodes).filter(({ name }) => name !== node.name);
   const answers = others.map((other) => observe(() => talosctl.machineConfiguration(other, { timeoutSeconds: 10 })));
   const known = (await Promise.all(answers)).flatMap((each) => (each.isKnown ? each.value : []));
@@ -163,7 +164,8 @@ export async function linkProblem(
   next: string,
   talosctl: Pick<Talosctl, "links">,
 ): Promise<string | undefined> {
-  // The running configuration of a node at its `maintenanceAddress` selects no port.
+  // A node that is stuck at its `maintenanceAddress` runs a configuration that matches none of its ports, so the
+  // running configuration is ignored.
   const isDisplaced = nextAddress !== address && maintenanceAddress === address;
   const [before, after] = [isDisplaced ? undefined : linkWith(address, running), linkWith(nextAddress, next)];
   const wanted = selectedBy(after);
@@ -189,7 +191,8 @@ export async function linkProblem(
 
 /**
  * Returns the named ports of bonds and bridges.
- * @param link with the node's addresses. Its VLANs still work in a bridge
+ * @param link the interface with the node's addresses. If only its VLANs have addresses, bridges are skipped, because
+ * VLANs still work on a bridge port
  */
 function portsIn(configuration: string, link: Link | undefined): { port: string; parent: unknown }[] {
   const kinds = link?.vlans?.length && !link.addresses?.length ? ["bond"] : ["bond", "bridge"];

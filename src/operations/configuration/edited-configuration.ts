@@ -1,6 +1,6 @@
 /**
- * Changes a machine configuration without formatting it again. The provider compares configurations as text, and no
- * YAML library of JavaScript indents like that of Talos.
+ * Edits a machine configuration in place, and keeps its formatting. Pulumi's Talos provider compares configurations as
+ * text, and no JavaScript YAML library indents like Talos does.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type Document, isMap, isScalar, isSeq, type ParsedNode } from "yaml";
@@ -73,7 +73,7 @@ function splicesOf(text: string, node: ParsedNode | null, before: unknown, after
   return node.flow ? [] : [{ start: lineStart(start), end: lineEnd(end), text: lines(after) }];
 }
 
-/** Talos reads `on` and `no` as booleans unless they have quotes. */
+/** Serializes a value as YAML. Strings such as `on` and `no` get quotes, because Talos would read them as booleans. */
 function format(value: unknown, type?: string): string {
   const defaultStringType = type === "QUOTE_SINGLE" || type === "QUOTE_DOUBLE" ? type : "PLAIN";
   return goText(kubernetesDocument(value), { defaultStringType });

@@ -1,13 +1,16 @@
 /**
  * Guards changes of the keys of encrypted volumes. Talos only reads the keys of an encrypted volume when it opens the
- * volume. One of them must fit, and then it writes the others.
+ * volume. One of the configured keys must unlock it, and Talos then enrolls the other keys.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/encryption.go (`Open`, `syncKeys`).
  */
 import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { listAt, type Plain, settingAt } from "../../talos/config/patches/stack-patches.ts";
 
-/** Returns the encryption settings of all encrypted volumes, by name. A document overrides the older key. */
+/**
+ * Returns the encryption settings of all encrypted volumes, by name. A volume's own document overrides the older
+ * setting `machine.systemDiskEncryption`.
+ */
 export function encryptionsIn(documents: readonly Plain[]): Map<string, unknown> {
   const older = documents.flatMap((each) => Object.entries(settingAt(each, "machine.systemDiskEncryption") ?? {}));
   const encryptions = new Map<string, unknown>(older.map(([name, settings]) => [name.toUpperCase(), settings]));
@@ -29,7 +32,7 @@ export function lostKeyProblem(running: string, next: string): string | undefine
   );
 }
 
-/** Returns what determines the value of each key. A key server can move to another address. */
+/** Returns a comparable identity for each key. It omits the address of a key server (KMS), which may change. */
 function keysOf(encryption: unknown): string[] {
   return listAt(encryption, "keys").map((key) => {
     const type = ["nodeID", "tpm", "kms"].find((each) => key[each]);

@@ -5,8 +5,9 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import { endpointHostIn, vipsIn } from "../health/vip.ts";
 
 /**
- * Rejects taking an address from a control plane while the name of the endpoint leads to it and not to its successor.
- * A request would not show that, because the name works until the last control plane has changed.
+ * Rejects a change of a control plane node's address or VIP while the API endpoint's DNS name resolves to the old
+ * address and not to the new one. A test request would not reveal this, because the name works until the last control
+ * plane node has changed.
  * @throws Error if the DNS server does not answer
  */
 export async function endpointNameProblem(
@@ -35,7 +36,7 @@ export async function endpointNameProblem(
   return `the endpoint ${host} resolves to ${lost.from}, which would no longer answer; first ${step}, and wait until cached answers have expired`;
 }
 
-/** The lab has no DNS. */
+/** Resolves a host name. Returns no addresses in the lab, Orrery's simulated environment, which has no DNS. */
 async function addressesOf(host: string): Promise<string[]> {
   if ("ORRERY_LAB" in process.env) return [];
   const found = await lookup(host, { all: true }).catch((error: NodeJS.ErrnoException) => {

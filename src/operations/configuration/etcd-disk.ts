@@ -5,8 +5,8 @@ import type { Talosctl } from "../clients/talosctl.ts";
 import { hasNothingKnown, readDisks } from "../observed/storage/disk-contents.ts";
 
 /**
- * Rejects an empty disk for the mount that has the data of etcd. A disk with content passes: another path can name the
- * same one, and the kernel can have renamed it.
+ * Rejects a change that mounts an empty disk at the folder with etcd's data. A disk with known content is allowed: the
+ * new device path can name the same disk, for example after the kernel has renamed it.
  */
 export async function etcdDiskProblem(
   node: GateNode,

@@ -19,7 +19,7 @@ import { withReinstallMark } from "./reinstall-mark.ts";
 
 /** Time for a user to power a machine on, and for its boot from the network. */
 const bootSeconds = 600;
-/** Talos answers before it has found and read all disks. */
+/** Time for Talos to find and read all disks. Its API already answers before that. */
 const discoverySeconds = 15;
 
 /**
@@ -32,12 +32,14 @@ export async function previewInstallation(
   { isRecorded = false } = {},
 ): Promise<PlannedChange | undefined> {
   const inspect = async ({ talosctl }: Tools): Promise<Inspection | undefined> => {
-    // After the installation, another machine can wait at `maintenanceAddress`.
+    // If no machine waits there for this node, there is nothing to report: after the installation, an unrelated machine
+    // can have the `maintenanceAddress`.
     if (isRecorded && node.maintenanceAddress && !(await findWaiting(node, { talosctl }))) return {};
     const { at, isEmpty } = await recipientOf(node, talosctl);
-    // The preview of a renaming reports the node that has the address.
+    // A configured machine at the node's own address is being renamed, which `nodes/renaming.ts` reports instead.
     if (!isEmpty) return at.address === node.address ? {} : { problem: await occupiedProblem(node, at, talosctl) };
-    // The disk of a kept node is in its configuration, which a preview may not know.
+    // Skip the disk check for a node in `kept`, which has none of Orrery's settings. Only its machine configuration
+    // names its disk, and a preview may not know that configuration.
     const problem = await identityProblem(node, at, talosctl);
     return problem ? { problem } : node.isKept ? undefined : inspectMachine(node, at, talosctl);
   };
@@ -60,7 +62,8 @@ export async function previewInstallation(
 }
 
 /**
- * Waits for the machine to which the provider sends a configuration. The provider would install it without a check.
+ * Waits for the machine to which Pulumi's Talos provider will send the first configuration, and checks it. The provider
+ * would install Talos without any check.
  * @param endpoint to which the provider sends it
  * @throws Error unless that machine can be installed, or already is this node
  */
@@ -89,7 +92,7 @@ export async function requireInstallable(
   }
   const { at, isEmpty, occupied } = found;
   if (occupied) throw new Error(notInstalled(node, occupied));
-  // The program has chosen the endpoint before the machine has appeared.
+  // The provider's endpoint was chosen before the machine appeared, so stop if the machine answers elsewhere.
   if (at.address !== endpoint && at.address !== node.leasedAddress)
     throw new Error(
       `${node.name} now answers at ${at.address} instead of ${endpoint}; run \`up\` again to continue there`,
@@ -102,7 +105,8 @@ export async function requireInstallable(
 }
 
 /**
- * Checks and configures a machine in maintenance mode. Its disks can have other names after each boot.
+ * Checks and configures a machine in maintenance mode. The check runs right before, because disks can have other names
+ * after each boot.
  * @param afterCheck runs once the machine is certain to get its configuration
  */
 export async function install(
@@ -114,7 +118,8 @@ export async function install(
 ): Promise<void> {
   await requireFit(node, at, configuration, tools);
   await afterCheck?.(at);
-  // The state shows that the nodes of a new cluster are unfinished.
+  // Annotate a machine that boots the old Talos on its disk, so that a later run still upgrades it. A new cluster needs
+  // no annotation, because the Pulumi state shows that its nodes are unfinished.
   const text = node.keepsOtherSystem && !node.system?.isNewCluster ? withReinstallMark(configuration) : configuration;
   await tools.talosctl.configure(at, await tools.write(`${node.name}.yaml`, text));
 }
@@ -145,8 +150,8 @@ interface Recipient {
 }
 
 /**
- * Returns the machine that gets the first configuration in the state. It can already run at the node's address, if an
- * earlier configuration has arrived but its answer was lost.
+ * Finds the machine for a node whose configuration is not in the Pulumi state yet. The machine can already run at the
+ * node's address, if an earlier configuration has arrived but the response was lost.
  * @throws Error if none answers
  */
 async function recipientOf(node: GateNode, talosctl: Talosctl): Promise<Recipient> {
@@ -156,7 +161,7 @@ async function recipientOf(node: GateNode, talosctl: Talosctl): Promise<Recipien
     answerOf(at, talosctl),
     at.address === address ? undefined : findMachine({ name, address }, { talosctl }),
   ]);
-  // A node that was removed a moment ago would forget its configuration.
+  // A machine that is still being reset after its removal would erase the new configuration, so the caller must wait.
   if ([own, answer].some((each) => each && "status" in each && each.status.stage === "resetting"))
     throw new Error("it is still being reset");
   if (own && own.status.stage !== "maintenance") return { at: own.at, isEmpty: false };

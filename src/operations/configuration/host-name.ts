@@ -1,6 +1,6 @@
 /**
- * The host name in a machine configuration. Talos applies another one immediately: the kubelet registers another node, while
- * the pods of the previous one still run.
+ * Reads and guards the host name in a machine configuration. Talos applies a new name immediately: the kubelet
+ * registers a second node, while the pods of the previous node still run.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/nodename.go.
  */
 
@@ -9,7 +9,7 @@ import { documentsOf, mainDocumentOf } from "../../talos/config/configuration-di
 import { settingAt } from "../../talos/config/patches/stack-patches.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 
-/** Returns the settings that determine the names of a node, in whichever form they are written. */
+/** Returns the settings that determine a node's name, from the v1alpha1 keys or from the newer documents. */
 export function namingOf(configuration: string): { hostName?: string; isStable: boolean; hasDomain: boolean } {
   const older = (path: string) => settingAt(mainDocumentOf(configuration), `machine.${path}`);
   const document = (wanted: string) => documentsOf(configuration).find(({ kind }) => kind === wanted) ?? {};

@@ -1,6 +1,6 @@
 /**
- * Settings that Talos writes to a device, and does not revert when they leave the configuration. Only a reboot restores the
- * values of a new node.
+ * Detects the removal of settings that Talos writes to a device and does not revert when they leave the configuration.
+ * Only a reboot restores the device's default values.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers (network/ethernet_spec.go,
  * network/link_spec.go, files/udev.go).
  */
@@ -12,7 +12,7 @@ const linkKinds = /^((Dummy)?Link|Bond|Bridge|VLAN|VRF|Wireguard)Config$/;
 
 /**
  * Returns whether a change removes a setting that stays in effect until the node reboots.
- * @param running documents, with older keys for all settings that have one, like `next`
+ * @param running documents in which every setting that has a v1alpha1 key is written with that key; the same for `next`
  */
 export function dropsLastingSettings(running: readonly Plain[], next: readonly Plain[]): boolean {
   const drops = (read: (documents: readonly Plain[]) => string[]): boolean => {
@@ -43,7 +43,10 @@ function udevAttributesOf(documents: readonly Plain[]): string[] {
   return rules.flatMap((rule) => String(rule).match(/\b(ATTR|SYSCTL)\{[^}]+\}(?=\s*=(?!=))/g) ?? []);
 }
 
-/** Only compares links that stay: Talos deletes a logical link, and no longer uses a physical one. */
+/**
+ * Returns whether a link loses its MTU or MAC address setting. Links that leave the configuration don't count: Talos
+ * deletes a logical link, and no longer uses a physical one.
+ */
 function dropsLinkSettings(running: readonly Plain[], next: readonly Plain[]): boolean {
   const after = linksOf(next);
   return linksOf(running).some(({ name, link }) => {

@@ -4,7 +4,10 @@ import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { type ExpectedSystem, systemDifference } from "../observed/running-differences.ts";
 import { observeRunning } from "../observed/running-system.ts";
 
-/** After a refresh or an import, the configuration is empty, and the state only has its hash. */
+/**
+ * A node with the configuration that Pulumi last applied. After a refresh or an import, `configuration` is empty, and
+ * the state only has its hash.
+ */
 type AppliedNode = NodeAddress & { configuration: string; hash?: string; system?: ExpectedSystem };
 
 /** A way in which a node differs from what it was given. */
@@ -15,8 +18,9 @@ export type ManualChange = { node: string } & (
 );
 
 /**
- * Compares the system and the machine configuration that each node runs with those that it was given. The provider never
- * reads them back, so a refresh does not find these changes. Returns paths of a configuration, and no values.
+ * Compares the Talos image and the machine configuration that each node runs with what Pulumi last applied. The Talos
+ * provider never reads them back, so a refresh does not find these changes. Changed settings are returned as paths,
+ * without their values.
  * @param talosconfig path of the file
  */
 export async function manualChanges(nodes: AppliedNode[], talos: string, talosconfig: string): Promise<ManualChange[]> {

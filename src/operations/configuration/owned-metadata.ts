@@ -1,6 +1,7 @@
 /**
- * The taints and labels that only an administrator can change on a registered node. An annotation of the node records
- * which of them Orrery has set, so that it never removes those of others. Pure functions.
+ * Compares a node's taints and labels with its configuration, for those that a kubelet cannot change after it has
+ * registered. An annotation on the node (the record) lists the entries that Orrery has set and therefore owns, so that
+ * it never removes anyone else's. Pure functions.
  * Source: github.com/kubernetes/kubernetes, v1.36.3: plugin/pkg/admission/noderestriction (`admitNode`) and
  * pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`).
  */
@@ -26,7 +27,10 @@ interface OwnedRecord extends Metadata {
 /** The differences between a node and its configuration. */
 export type MetadataChange = Record<"added" | "removed", Metadata>;
 
-/** A controller removes such a taint when a new node is ready for pods, as Cilium does with `node.cilium.io/agent-not-ready`. */
+/**
+ * Matches startup taints, which Orrery must not add again. A controller removes them when a new node is ready for pods,
+ * as Cilium does with `node.cilium.io/agent-not-ready`.
+ */
 const startupTaint = /(not-?ready|uninitialized|unregistered)$|startup|^readiness\.k8s\.io\//i;
 
 /**

@@ -1,7 +1,8 @@
 /**
  * Decides which values of a machine configuration a preview can print. A node can run secrets that the stack no longer
- * has, so no list of secrets is complete. A value is therefore only public if a patch of the same node has it in plain text,
- * at the same place. A missing or outdated record can only hide values.
+ * has, so no list of secrets is complete. A value is therefore only public if a patch of the same node has it in plain
+ * text, at the same place. A node's record lists the digests of these values, so a missing or outdated record can only
+ * hide values.
  */
 import { createHash } from "node:crypto";
 import { isObject } from "../../config/is-object.ts";
@@ -44,7 +45,9 @@ function digestOf({ document: { kind, name }, keys }: Place, value: unknown): st
   return createHash("sha256").update(text).digest("base64url").slice(0, 10);
 }
 
-/** A patch can also have a secret in plain text. */
+/**
+ * Returns whether a value refers to a secret or looks like one, because a patch can also have a secret in plain text.
+ */
 function looksSecret({ document: { kind }, keys }: Place, text: string, sibling: string): boolean {
   const path = kind === undefined ? [...keys] : [String(kind), ...keys];
   return text.search(secretReference) >= 0 || isSecretSetting(path, text, sibling);

@@ -1,7 +1,7 @@
 /**
- * Annotates a reused machine that boots the Talos version that was already on its disk. Talos copies the mark to the
- * node in Kubernetes, so a later run finds it after an interruption or an etcd restore. The planned configuration,
- * which is applied after the upgrade, removes the annotation.
+ * Adds a node annotation to the configuration of a reused machine that boots the Talos already on its disk, and so
+ * still needs an upgrade. Talos copies the annotation to the node in Kubernetes, where a later run finds it after an
+ * interruption or an etcd restore. The planned configuration, which is applied after the upgrade, removes it.
  */
 import { parseDocuments } from "../../talos/config/configuration-diff.ts";
 import { nodeKind } from "../../talos/config/forms/sections.ts";

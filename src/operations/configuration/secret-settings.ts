@@ -2,7 +2,9 @@
 import { canContainSecret, endsWithSecretName, mentionsSecret } from "../../config/secret-names.ts";
 import { isPlainSecret, redacted } from "../../config/secret-text.ts";
 
-/** Places of Talos' configuration that hold credentials under other names. A document's path begins with its kind. */
+/**
+ * Paths of settings that hold credentials although their names don't say so. A document's path begins with its kind.
+ */
 const secretPlaces =
   /\.(auth|clientIdentity\.key|extraManifestHeaders\..*)$|^ExtensionServiceConfig\.(environment|configFiles\.content)$|^SideroLinkConfig\.apiUrl$/;
 
@@ -13,7 +15,7 @@ const freeText =
 /** Matches a URL that can contain a credential. The user of a URL, and a parameter with any name, can be a token. */
 export const urlWithCredentials: RegExp = /:\/\/([^\s/@]+@|[^\s?]+\?)/;
 
-/** @param sibling name of the entry that has the text */
+/** Returns whether a value can be a secret. @param sibling the `name` next to the value, in a name-value pair */
 export function isSecretSetting(path: readonly string[], text: string, sibling = ""): boolean {
   const [key = "", place] = [path.at(-1), path.join(".")];
   if (text === "" || key === "$patch") return false;
@@ -31,7 +33,7 @@ export function isSecretSetting(path: readonly string[], text: string, sibling =
 function hasSecretForm(key: string, text: string): boolean {
   // A file with one line is often a token.
   if (/^contents?$/.test(key) && !text.trim().includes("\n")) return true;
-  // Taints and selectors also have a `key`.
+  // Taints and selectors also have a `key`, so the value must look like base64 too.
   const isKey = /(?<!public)key$/i.test(key) && /^[\w+/=]{24,}$/.test(text);
   return isKey || urlWithCredentials.test(text) || redacted(text) !== text;
 }

@@ -1,7 +1,8 @@
 /**
- * Settings that Talos accepts without a reboot, but only reads when the node or one of its services starts. A wrong value
- * would reach all nodes unnoticed, and stop them together after the next power failure. Talos' API restarts neither etcd
- * nor containerd, so the node must reboot. Talos 1.15 restarts etcd itself, which the cluster must tolerate like a reboot.
+ * Detects changes of settings that Talos accepts without a reboot, but only reads when the node or one of its services
+ * starts. A wrong value would reach all nodes unnoticed, and stop them together after the next power failure. Talos'
+ * API restarts neither etcd nor containerd, so Orrery reboots the node. Talos 1.15 restarts etcd itself, which the
+ * cluster must tolerate like a reboot.
  * Source: github.com/siderolabs/talos, v1.11.6 to v1.15.0. The paths are in internal/app/machined/pkg.
  */
 
@@ -12,7 +13,7 @@ import { encryptionsIn } from "./encryption-keys.ts";
 import { dropsLastingSettings } from "./lasting-settings.ts";
 import { enlargedVolumes } from "./volume-growth.ts";
 
-/** Documents of a configuration, with older keys for all settings that have one. */
+/** Documents of a configuration, in which every setting that has a v1alpha1 key is written with that key. */
 type Documents = readonly Plain[];
 
 /** @param talos version that the node runs */
@@ -32,8 +33,9 @@ export function changesStartSettings(running: Documents, next: Documents, talos:
 }
 
 /**
- * Returns what etcd reads in system/services/etcd.go. `advertisedSubnets` is missing: the plan ensures that it selects the
- * node's address, and controllers/etcd/advertised_peer.go updates a running member.
+ * Returns the settings that Talos reads when it starts etcd (system/services/etcd.go). `advertisedSubnets` needs no
+ * reboot: Orrery checks that it selects the node's address, and controllers/etcd/advertised_peer.go updates a running
+ * member.
  */
 export function etcdSettingsOf(documents: Documents): unknown[] {
   const main = mainOf(documents);
@@ -65,7 +67,8 @@ function systemSettingsOf(documents: Documents): unknown[] {
 }
 
 /**
- * The kubelet only counts huge pages when it starts, and the kernel may not find enough contiguous memory later.
+ * Returns the huge page counts. They need a reboot: the kubelet only counts huge pages when it starts, and the kernel
+ * may not find enough contiguous memory later.
  * Source: github.com/kubernetes/kubernetes, v1.36.3: pkg/kubelet/kubelet.go (`setCachedMachineInfo`).
  */
 function hugePagesOf(documents: Documents): Map<string, string> {
@@ -78,7 +81,10 @@ function hugePagesOf(documents: Documents): Map<string, string> {
   return new Map(counts.map(([name, value]) => [name, String(value)]));
 }
 
-/** CoreDNS keeps the nameserver with which its pod has started, even after controllers/network has removed that address. */
+/**
+ * A change of this setting needs a reboot, because a CoreDNS pod keeps the nameserver with which it has started, even
+ * after controllers/network has removed that address.
+ */
 function forwardsDnsToHost(documents: Documents): boolean {
   return settingAt(mainOf(documents), "machine.features.hostDNS.forwardKubeDNSToHost") === true;
 }
@@ -87,7 +93,7 @@ function environmentOf(documents: Documents): unknown[] {
   return [settingAt(mainOf(documents), "machine.env"), ofKind(documents, "EnvironmentConfig")[0]?.variables];
 }
 
-/** Mirrors and TLS settings are in other files, which containerd reads for each pull. */
+/** Returns the registry credentials. Mirrors and TLS settings need no restart: containerd reads them for each pull. */
 function registryCredentialsOf(documents: Documents): Map<unknown, unknown> {
   const credentials = new Map<unknown, unknown>();
   for (const [name, registry] of Object.entries(settingAt(mainOf(documents), "machine.registries.config") ?? {})) {
@@ -98,7 +104,10 @@ function registryCredentialsOf(documents: Documents): Map<unknown, unknown> {
   return credentials;
 }
 
-/** controllers/runtime/kernel_module_spec.go never unloads a module, and udev can have loaded one without parameters. */
+/**
+ * Returns whether a kernel module is removed or gets other parameters. controllers/runtime/kernel_module_spec.go never
+ * unloads a module. A new module with parameters counts too, because udev can have loaded it without them.
+ */
 function changesModules(running: Documents, next: Documents): boolean {
   const [before, after] = [modulesOf(running), modulesOf(next)];
   return [...before.keys(), ...after.keys()].some((name) => (before.get(name) ?? "") !== after.get(name));
@@ -109,7 +118,10 @@ function modulesOf(documents: Documents): Map<unknown, string> {
   return new Map(modules.map((module) => [module.name, listAt<string>(module, "parameters").join(" ")]));
 }
 
-/** controllers/block opens and mounts a volume once. A new volume gets its settings immediately. */
+/**
+ * Returns whether an existing volume gets other encryption or quota settings, which controllers/block only reads when
+ * it opens and mounts the volume. A new volume gets its settings immediately.
+ */
 function changesOpenVolumes(running: Documents, next: Documents): boolean {
   return [encryptionsIn, quotasOf].some((read) => {
     const after = read(next);

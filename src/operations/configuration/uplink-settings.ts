@@ -1,4 +1,7 @@
-/** The settings with which a node reaches servers outside its network. Talos applies all of them without a reboot. */
+/**
+ * Compares and copies the uplink settings of a machine configuration: those with which a node reaches servers outside
+ * its network, such as gateways and nameservers. Talos applies all of them without a reboot.
+ */
 import { isDeepStrictEqual } from "node:util";
 import {
   changedPathsOf,

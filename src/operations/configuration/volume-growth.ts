@@ -9,7 +9,7 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type WantedVolume, wantedVolumesIn } from "../observed/storage/desired-volumes.ts";
 
-/** Talos aligns partitions, and does not grow them by less. */
+/** A volume counts as grown if at most this many bytes are missing, because Talos aligns partitions. */
 const slack = 2 ** 20;
 
 /** Returns the volumes with a higher limit, and the size in bytes that the change asks for. */
@@ -47,10 +47,10 @@ export async function growthProblem(
     if (behind) return `${start} the partition ${behind.label || behind.index} follows it on ${disk}; ${instead}`;
     if (!grows) return `${start} it does not have \`grow: true\`; set that in \`provisioning\` with a patch`;
     const room = onDisk.reduce((sum, each) => sum + (each.index ? -each.size : each.size), size);
-    // The disk of a VM can grow in the same run.
+    // Only bare metal (`installDisk`) is checked for room, because the disk of a VM can grow in the same run.
     if (node.installDisk && room < min)
       return `its volume ${name} can only have ${Math.floor(room / 2 ** 30)} GiB of ${disk}; ${instead}`;
-    // Talos creates a volume immediately, before the reboot.
+    // Talos creates a new volume immediately, so it can take the free space before the reboot that grows this volume.
     const rival = added.find((each) => each.match === match && !(node.installDisk && each.min > room - size));
     if (rival)
       return `${start} the new volume ${rival.name} can take the space behind it; run \`up\` without ${rival.name} first`;

@@ -82,7 +82,7 @@ function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice
   const names = ids.map((id) => nameOf(id) ?? (id ? `member ${id}` : "an unknown member"));
   const problem = `etcd has the alarm CORRUPT for ${names.join(", ")} and refuses writes`;
   const id = ids.length === 1 ? ids[0] : undefined;
-  // An interrupted `replace` has removed the member, which no longer reports its ID.
+  // If no member reports the ID, assume the only silent node: an interrupted `replace` can have removed its member.
   const node = id && (nameOf(id) ?? (silent.length === 1 ? silent[0]?.name : undefined));
   const restore = restoreHint(state, stack);
   const { address } = witness.node;

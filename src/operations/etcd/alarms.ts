@@ -10,7 +10,7 @@ import { type EtcdState, fits, readEtcd } from "./members.ts";
 
 type Cluster = Pick<RunningCluster, "name" | "nodes" | "offline">;
 
-/** Time in which Kubernetes writes, so that a full etcd raises its alarm again. */
+/** Wait after disarming the alarm. Kubernetes writes in that time, so an etcd that is still full raises it again. */
 const writeSeconds = 10;
 
 /** Reports an alarm of etcd. An alarm never ends automatically, so nothing waits for that. */
@@ -39,7 +39,7 @@ export async function disarmNoSpace(cluster: Cluster, talosctl: Talosctl): Promi
   const voter = state.members.find(({ votes }) => votes);
   const hasRoom = state.members.every(({ sizeBytes, quotaBytes }) => fits(sizeBytes, quotaBytes));
   if (!voter || !hasRoom || !isOnlyFull(state)) return state;
-  // A silent member can have delayed the state by seconds.
+  // Check the alarms again: `state` can be seconds old if it had to wait for a member that does not answer.
   if (alarmTypes([await talosctl.etcdStatus(voter.node)]).join() === "NOSPACE") {
     await talosctl.disarmEtcd(voter.node);
     await pause(writeSeconds);

@@ -14,7 +14,7 @@ import { corruptIds, readEtcd } from "./members.ts";
 /**
  * Runs before a node leaves a cluster with an alarm. A drain needs writes to etcd, so the corrupt member is removed
  * first.
- * @param options with the remaining nodes
+ * @param options whose `cluster` only has the nodes that stay
  * @throws AlarmError unless this node is the only corrupt member, and the others have a quorum
  */
 export async function removeCorruptMember(
@@ -31,7 +31,8 @@ export async function removeCorruptMember(
   if (!witness) throw alarm;
   const members = await talosctl.etcdMembers(witness);
   const own = members.find(({ hostname }) => hostname === shortName(node.name));
-  // The alarm outlasts its member, which an interrupted run can have removed.
+  // If the node has no member and the alarm's member is gone too, assume that an interrupted run has removed it. The
+  // alarm outlasts its member.
   const isOwn = own ? own.id === id : !members.some((member) => member.id === id);
   if (!id || more.length > 0 || !isOwn || 2 * voters.length <= members.filter(({ learner }) => !learner).length) {
     const nodes = [...cluster.nodes, { ...node, role: "controlplane" as const }];
@@ -39,7 +40,7 @@ export async function removeCorruptMember(
     throw alarmIn(all, cluster.name) ?? alarm;
   }
   log(`etcd has the alarm CORRUPT: removing the member of ${node.name}, and disarming the alarm`);
-  // etcd refuses removals for some seconds after an election.
+  // Retry, because etcd refuses removals for some seconds after an election.
   await requireWithin(healthTimeoutSeconds, async () => {
     const isMember = (await talosctl.etcdMembers(witness)).some((member) => member.id === id);
     if (isMember) await talosctl.removeEtcdMember(witness, id);

@@ -17,7 +17,7 @@ export function isMemberOn({ hostname, address }: EtcdMember, node: NodeAddress)
   return hostname === shortName(node.name) || address === node.address;
 }
 
-/** Returns the repair for a planned node. */
+/** Returns the hint that repairs a stuck learner on a node of the stack file. */
 export function learnerHint(node: string, cluster?: string): string {
   const stack = hintedStack(cluster);
   const repair = stack.includes("/")

@@ -25,7 +25,7 @@ export interface EtcdState {
   learners?: Member[];
   /** Control planes that did not answer. */
   silent: GateNode[];
-  /** Control planes that wait for repair, and were not asked. */
+  /** Control plane nodes that the stack file marks as `offline`. They were not asked. */
   offline: GateNode[];
 }
 
@@ -51,7 +51,7 @@ export async function readEtcd(
   return { members, learners, silent, offline: controlPlanesOf(offline) };
 }
 
-/** Returns whether the gate refuses every reboot of a control plane, even after the silent ones have started. */
+/** Returns whether any reboot of a control plane node would cost etcd its quorum, even with the silent members back. */
 export function needsAllMembers({ members, silent, offline }: EtcdState): boolean {
   const online = members.length + silent.length;
   const all = online + offline.length;
@@ -74,7 +74,7 @@ export function leaderLast<M extends Member>(members: M[]): M[] {
   return members.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
 }
 
-/** Returns the IDs of the members that the alarm CORRUPT names. Undefined stands for any member. */
+/** Returns the IDs of the members that the alarm CORRUPT names. An entry is undefined if the alarm names no member. */
 export function corruptIds(members: EtcdStatus[]): (string | undefined)[] {
   const alarms = members.flatMap((member) => member.alarms).filter(({ type }) => type === "CORRUPT");
   return [...new Set(alarms.map(({ member }) => member))];

@@ -56,7 +56,8 @@ export function summarizeEtcd(state: EtcdState, listed: EtcdMember[], cluster: s
 
   const [alarms, witness] = [alarmTypes(state.members), state.members.find(({ votes }) => votes)?.node];
   const [learner] = learners;
-  // Both repairs need a quorum, and an alarm blocks `replace`.
+  // Only give advice about a learner if it can work: removing it and `replace` both need a quorum, and an alarm blocks
+  // `replace`.
   const advice =
     learner && witness && alarms.length === 0
       ? {

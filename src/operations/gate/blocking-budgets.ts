@@ -53,7 +53,10 @@ export async function lastingBudgets(kubectl: Kubectl, node?: string): Promise<B
   return (await blockingBudgets(kubectl, node)).filter(({ isReleased }) => !isReleased);
 }
 
-/** Separates what budgets protect from the budgets that only prevent an outage. Hints must only offer to override those. */
+/**
+ * Splits budgets into those that protect data, returned as descriptions of the risk, and ordinary budgets that only
+ * prevent an outage. Hints must only offer to override the ordinary budgets.
+ */
 export function splitByProtection(budgets: readonly Budget[]): { protections: string[]; ordinary: Budget[] } {
   return {
     protections: [...new Set(budgets.flatMap(({ protection }) => protection ?? []))],

@@ -1,8 +1,8 @@
 /**
- * Gate for all changes of a VM's disks. If any disk changes, the provider detaches all disks that are not in its
- * arguments from the running VM, and treats an attached volume as a new disk with the same interface. The Proxmox CSI
- * plugin attaches volumes of pods to the VMs. Therefore a node is drained before its disks change, and the plugin moves
- * the volumes with the pods.
+ * Drains a node before the disks of its VM change. The Proxmox CSI plugin attaches the volumes of pods to the VMs. If
+ * any disk changes, Pulumi's Proxmox provider detaches all disks that are not in its arguments from the running VM, and
+ * treats an attached volume as a new disk with the same interface. After the drain, the plugin has moved the volumes
+ * with the pods.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`) and disk/disk.go
  * (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
  * (`attachVolume`).
@@ -22,7 +22,9 @@ import { evictPods } from "./evict-pods.ts";
 const driver = "csi.proxmox.sinextra.dev";
 
 interface DiskGateOptions extends Omit<OperationOptions, "machineConfiguration" | "requireReady"> {
-  /** Restores absent nodes. It must run first, because it would otherwise uncordon a node whose disks are changing. */
+  /**
+   * Brings back nodes that are outside the cluster. It must run first, or it would uncordon a node whose disks change.
+   */
   rejoin: (change: "machines") => Promise<void>;
 }
 
@@ -63,7 +65,10 @@ export class DiskGate extends Operation<DiskGateOptions> {
     }
   }
 
-  /** Returns whether {@link before} can drain a node. Earlier drains can move pods with volumes to it. */
+  /**
+   * Returns whether {@link before} may drain a node. Volumes on any node count, because earlier drains can move their
+   * pods to this node.
+   */
   mayDrain(name: string): Promise<boolean> {
     return this.tools.use(async ({ kubectl }) => {
       const api = await kubectl();

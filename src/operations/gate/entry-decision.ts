@@ -21,7 +21,10 @@ interface Entry {
 }
 
 type EntryStep =
-  /** Reboots another control plane node, and waits until the cluster tolerates this change again. */
+  /**
+   * Gives another control plane node the reboot that an interrupted run has left out, and waits until the cluster
+   * tolerates this change again.
+   */
   | { action: "finish-reboot"; node: GateNode }
   /** Waits until the controller manager and the scheduler of another node have worked as leaders. */
   | { action: "hand-over-leaders" }
@@ -32,7 +35,7 @@ type EntryStep =
 
 interface EntryPlan {
   steps: EntryStep[];
-  /** Whether the node only counts as healthy afterwards if both leaders work. */
+  /** Whether the node only counts as healthy afterwards if a controller manager and a scheduler work as leaders. */
   checksLeaders: boolean;
 }
 
@@ -53,7 +56,10 @@ export function planEntry({ node, update, hasTrial, planned, requireReady, seen 
   return { steps, checksLeaders };
 }
 
-/** Returns whether a node loses its power without a drain. Only the user can ask for that. */
+/**
+ * Returns whether a node is unresponsive, so that its VM restarts without a drain. That only happens if the user has
+ * asked for a power cycle.
+ */
 export function isHung(
   { node, update, seen }: Pick<Entry, "node" | "update" | "seen">,
   { hasTalosAnswered }: { hasTalosAnswered: boolean },

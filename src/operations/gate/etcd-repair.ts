@@ -1,6 +1,7 @@
 /**
- * Corrects the settings of etcd in a cluster that has no healthy member. The gate would wait for a quorum, which only this
- * change can bring back. A member that does not run cannot be lost, and no pod can move without Kubernetes.
+ * Applies corrected etcd settings in a cluster that has no healthy member. This skips the health check before node
+ * changes (the gate), which would wait for a quorum that only this change can bring back. It is safe: a member that
+ * does not run cannot be lost, and no pod can move without Kubernetes.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -19,7 +20,10 @@ import { waitingFor } from "../health/wait-causes.ts";
 import { sameVersions, versionsIn } from "../observed/configured-versions.ts";
 import { rebootNode } from "./reboot-node.ts";
 
-/** Talos starts etcd again five seconds after it has exited, and shows it as running for a moment. */
+/**
+ * Pause between two checks of etcd's service. Talos restarts a crashing etcd after five seconds, and shows it as
+ * running for a moment.
+ */
 const exitSeconds = 2;
 
 /**
@@ -60,8 +64,9 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
 }
 
 /**
- * Returns false if the node does not answer, because etcd can still run.
- * @param isOnly whether it is the only member. Any other running member can be unhealthy because it waits for its peers
+ * Returns whether etcd is known to be down on a node. False if the node does not answer, because etcd can still run.
+ * @param isOnly whether it is the only member. Only then does running but unhealthy count as down, because a member can
+ * be unhealthy while it waits for its peers
  */
 async function isEtcdDown(node: GateNode, talosctl: Talosctl, isOnly = false): Promise<boolean> {
   const isDown = await observe(async () => {

@@ -1,5 +1,6 @@
 /**
- * The drain of every operation. Talos' own drain, in an upgrade before 1.13 or a shutdown, follows it and finds no pods.
+ * Drains a node for all operations. Talos' own drain, in an upgrade before 1.13 or a shutdown, comes later and finds no
+ * pods.
  * Source: github.com/kubernetes/kubectl, v0.37.0: pkg/drain/drain.go (`evictPods` evicts all pods at the same time, and
  * reports each one that is left).
  */
@@ -28,8 +29,8 @@ interface Blockage {
 }
 
 /**
- * Drains a node. Pods of overridden budgets are deleted last, because other pods can need them for their volumes, and only
- * if that completes the drain.
+ * Drains a node. Pods whose budgets are listed in `rollout.overrideBudgets` are deleted instead, but only if that
+ * completes the drain. They go last, because other pods can need them for their volumes.
  * @throws ToolError if pods are left
  */
 export async function evictPods(node: string, api: KubernetesNodes, options: DrainOptions): Promise<void> {
@@ -37,7 +38,8 @@ export async function evictPods(node: string, api: KubernetesNodes, options: Dra
   const isListed = ({ name }: Budget) => isOverridden(name, overrideBudgets);
   const canDelete = ({ isOnlyCause, budgets }: Blockage) => isOnlyCause && budgets.every(isListed);
   const isExpected = overrideBudgets.length > 0 && (await blockingBudgets(api.kubectl, node)).some(isListed);
-  // The second attempt reports other errors.
+  // If an overridden budget is in the way, try a short drain first. Its errors are ignored, because the full drain
+  // below reports them.
   const first = isExpected ? await observe(() => tryDrain(node, api, Math.min(releaseSeconds, timeout))) : undefined;
   const early = first?.isKnown ? first.value : undefined;
   const isFinal = early && canDelete(early) && early.budgets.every(({ isStrict }) => isStrict);

@@ -79,7 +79,7 @@ export class Gate extends Operation<GateOptions> {
     const before = await observe(() => stateBefore(node, seen, tools));
     if (before.isKnown) update.before = before.value;
     else if (!update.cutsPower) throw errorBehind(before);
-    // Proxmox VE finds a VM without its address.
+    // Check that the machine at the address is this node. A power cycle needs no check, because it goes by the VM ID.
     if (!update.cutsPower) await tools.talosctl.requireOwnMachine({ ...node, formerName: update.formerName });
     update.isHung = isHung({ node, update, seen: seen.nodes }, { hasTalosAnswered: before.isKnown });
     this.options.announce?.(`${node.name} ${update.isHung ? "reboots" : "is drained and reboots"}`);
@@ -87,7 +87,7 @@ export class Gate extends Operation<GateOptions> {
     else await this.drain(node, update, seen, tools);
   }
 
-  /** Names the nodes that were seen to be broken, and whose next change can repair them. */
+  /** Notes broken nodes whose next change may repair them, so that they do not wait for each other's health. */
   expectRepairs(names: string[]): void {
     for (const name of names) this.rollout.broken.add(name);
   }
@@ -99,7 +99,7 @@ export class Gate extends Operation<GateOptions> {
     try {
       const seen = await this.rollout.waitForOthers(node, tools, { interrupts: true });
       const before = await observe(() => stateBefore(node, seen, tools));
-      // The change can repair a machine that does not answer.
+      // Continue without the boot time if the machine does not answer, because the change can repair it.
       if (before.isKnown) update.before = before.value;
       if (!isDrained) return;
       this.options.announce?.(`${node.name} is drained, and its VM restarts`);
@@ -188,7 +188,7 @@ export class Gate extends Operation<GateOptions> {
    */
   async finishReboots(beforeRepair: () => Promise<void>): Promise<void> {
     const seen = await observe(() => this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()));
-    // The nodes keep their annotations, so the next run finishes the reboots.
+    // Without Kubernetes, skip this. The annotations that mark the missing reboots stay, so the next run finishes them.
     if (!seen.isKnown) return;
     for (const node of owingReboot(this.options.cluster.nodes, seen.value)) {
       await beforeRepair();
@@ -201,7 +201,9 @@ export class Gate extends Operation<GateOptions> {
     return this.reboot(node.name);
   }
 
-  /** Waits until the cluster tolerates another system on these nodes, and changes none. @throws Error if it does not */
+  /**
+   * Waits until the cluster tolerates an upgrade of these nodes, without changing them. @throws Error if it does not
+   */
   async admit(names: string[]): Promise<void> {
     const node = nodeOf(this.options.cluster, names[0] ?? "");
     await this.tools
@@ -215,8 +217,9 @@ export class Gate extends Operation<GateOptions> {
   }
 
   /**
-   * Begins to move the leadership away from a control plane that changes next, if the cluster is healthy. This only saves
-   * time: the gate still waits for the new leaders, and reports any problem then.
+   * Begins to move the leases of the controller manager and the scheduler away from a control plane node that changes
+   * next, if the cluster is healthy. This only saves time: the gate still waits for the new leaders, and reports any
+   * problem then.
    */
   async beginHandover(node: GateNode, tools: Tools): Promise<void> {
     if (node.role !== "controlplane" || !this.options.requireReady) return;

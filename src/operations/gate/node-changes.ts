@@ -1,6 +1,6 @@
 /**
- * The steps before and after a provider changes a running node. This file decides what a change needs, and the gate
- * decides when the cluster can afford it. docs/design.md draws the path.
+ * The steps before and after a Pulumi provider changes a running node. This file decides what a change needs, such as a
+ * reboot. The gate (`gate.ts`) waits until the cluster can lose the node, and drains it. docs/design.md draws the path.
  */
 
 import { messageOf } from "../../model/message.ts";
@@ -51,7 +51,10 @@ export interface ChangeGuards {
 
 const nothing = async (): Promise<void> => {};
 
-/** For a change that repairs and upgrades nothing on its way. The gate then refuses it for an absent node or an alarm. */
+/**
+ * Guards that do nothing, for a change that must not repair or upgrade the cluster first. The gate then refuses the
+ * change if a node is absent or etcd has an alarm.
+ */
 export const gateOnly: ChangeGuards = { rejoin: nothing, endAlarm: nothing, upgrade: nothing, prepare: nothing };
 
 export interface NodeChangesOptions extends OperationOptions, GateOptions, ChangeGuards {
@@ -72,12 +75,12 @@ interface Checked {
 }
 
 export class NodeChanges extends Operation<NodeChangesOptions> {
-  /** Shares the tools, so that it checks a node with the same kubeconfig before and after a change. */
+  /** The gate shares this operation's tools, so it checks a node with the same kubeconfig before and after a change. */
   readonly gate: Gate = new Gate(this.options, this.tools);
   private readonly etcdHealth = new WaveRequest<EtcdHealth[]>();
   /** Machines always change one at a time. */
   private readonly machines = new Lock();
-  /** Starts the next change of a machine, by the node whose machine is changing. */
+  /** For each node whose VM is changing, the function that releases `machines` for the next VM. */
   private readonly nextMachine = new Map<string, () => void>();
 
   /**
@@ -101,7 +104,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       const hadAlarm = alarmTypes(etcd).length > 0;
       const skipsGate = changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0);
       const update = skipsGate ? undefined : await this.nodeUpdateOf(node, running, next, tools);
-      // The provider sends the configuration itself, without the client's check. Before a reboot, the gate checks.
+      // Check that the machine at the address is this node, because the provider sends the configuration without that
+      // check. Before a reboot, the gate checks it instead.
       if (!update?.reboot) {
         await tools.talosctl.requireOwnMachine(node).catch((error: unknown) => {
           throw refusal(this.options, name, error);
@@ -188,14 +192,18 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     return this.etcdHealth.ask(node, () => readEtcdHealth(this.options.cluster.nodes, tools.talosctl));
   }
 
-  /** Restores the cluster, checks the node's next configuration, and upgrades to its versions. Undefined without a cluster. */
+  /**
+   * Brings back absent nodes, checks the node's next configuration, and upgrades the cluster to the versions in it.
+   * Returns undefined if there is no etcd cluster.
+   */
   private async checkAndUpgrade(node: GateNode, etcd: EtcdHealth[], tools: Tools): Promise<Checked | undefined> {
     const { cluster, lock, rejoin, upgrade, endAlarm, machineConfiguration } = this.options;
     const { name } = node;
     if (alarmTypes(etcd).length > 0)
       await endAlarm().catch((error) => Promise.reject(refusal(this.options, name, error)));
     if (await this.isEmpty(etcd, tools)) {
-      // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
+      // An empty machine in an existing cluster without etcd means that the data is lost. `rejoin` then installs all
+      // empty machines together, and tells the user how to restore a snapshot.
       const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
       if (stage === "maintenance" || stage === "installing") await rejoin("configurations");
       return undefined;
@@ -210,8 +218,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
     await this.options.prepare(node, running, next, tools);
 
-    // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
-    // nodes can have the new one, but not the manifests.
+    // Upgrade the whole cluster first, because a configuration with another Kubernetes version would only upgrade this
+    // node. `options.isUpgrade` covers an interrupted upgrade that has updated all nodes, but not the manifests.
     const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(next));
     if (isUpgrade) await upgrade();
     return { running, next, trial, isUpgrade };
@@ -277,8 +285,9 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   }
 
   /**
-   * Returns false if all control planes are still empty, after waiting for those that boot. Control planes of a new
-   * cluster can be unavailable because of the network that is about to be corrected.
+   * Returns whether a cluster exists that a change could disturb, after waiting for control plane nodes that boot.
+   * False if they are all still empty. Also false if those of a new cluster are unavailable, because the change can be
+   * the correction of their network.
    */
   private async hasCluster({ talosctl }: Tools): Promise<boolean> {
     const { isNew = false } = this.options.cluster;

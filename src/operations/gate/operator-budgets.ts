@@ -32,7 +32,11 @@ export class OperatorBudgets {
     this.kubectl = kubectl;
   }
 
-  /** Never throws: if a request fails, the budget counts as blocking. @param pod one that the budget keeps on its node */
+  /**
+   * Returns whether the budget's operator releases it during a drain, and which data it protects. Never throws: if a
+   * request fails, the budget counts as blocking.
+   * @param pod a pod that the budget keeps on its node
+   */
   async outlookOf(budget: BudgetObject, pod: PodObject): Promise<BudgetOutlook> {
     const selected = budget.spec?.selector?.matchLabels ?? {};
     if (selected["longhorn.io/component"] === "instance-manager") return this.ofInstanceManager(pod);
@@ -62,7 +66,7 @@ export class OperatorBudgets {
       return (await this.otherNodes(pod)).length === 0;
     const database = selected["cnpg.io/cluster"];
     if (!database || (selected["cnpg.io/instanceRole"] ?? selected.role) !== "primary") return false;
-    // CloudNativePG makes an instance on another node the primary.
+    // CloudNativePG releases the primary's budget by promoting another instance, which must be ready on another node.
     const selector = `--selector=cnpg.io/cluster=${database},cnpg.io/podRole=instance`;
     const instances = await listObjects<PodObject>(
       this.kubectl,

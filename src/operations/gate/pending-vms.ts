@@ -1,6 +1,7 @@
 /**
- * Finds changes that Proxmox VE has accepted for running VMs, but only applies at their next start. The provider reads
- * them as applied, so they would take effect at some later power cycle, without the gate.
+ * Finds and applies changes that Proxmox VE has accepted for running VMs, but only applies at their next start.
+ * Pulumi's provider reads them as applied, so they would take effect at some later power cycle, without a drain or a
+ * health check.
  */
 
 import { orrery } from "../../config/command-name.ts";
@@ -20,9 +21,9 @@ import { describePowerLoss, preferPowerButton } from "./stop-node.ts";
 interface PendingVm extends VmAddress {
   node: string;
   keys: string[];
-  /** Whether `up` restarts it. As for other changes of hardware, that needs a guest agent and a VM of Orrery. */
+  /** Whether `up` restarts the VM. As for other hardware changes, it needs a guest agent and must not be imported. */
   isRestarted: boolean;
-  /** Why it must not be restarted. @default it can be */
+  /** Why the VM must not be restarted. @default a restart is safe */
   danger?: string;
 }
 
@@ -30,7 +31,7 @@ interface PendingVm extends VmAddress {
 const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpci|net|scsi|usb)\d+)$/;
 
 /**
- * Skips VMs that cannot be read, and those of hosts in maintenance.
+ * Returns the running VMs with pending changes. Skips VMs that cannot be read, and VMs of hosts in maintenance.
  * @param onUnknown receives each node whose VM cannot be read
  */
 export async function findPendingVms(
@@ -80,11 +81,12 @@ export async function restartVm(
   if (danger) throw new Error(`${node} was not restarted: ${danger}`);
   const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: NodeUpdate) => {
     await unlocked();
-    // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
+    // Shut down through the power button, because Talos would otherwise drain again, and wait for pods that tolerate
+    // the cordon. A failure is ignored, so that a node that does not answer still restarts.
     await bestEffort(preferPowerButton(address, talosctl, vms, vm.host));
     const located = await vms.locate(vm);
     if (!isHung) return vms.restart(located);
-    // A reboot by Proxmox VE fails if the guest does not shut down.
+    // A hung node is stopped and started instead, because a reboot by Proxmox VE fails if the guest does not shut down.
     if ((await vms.shutdown(located)) === "lost power") log?.(describePowerLoss([node], shutdownSeconds));
     await vms.start(located);
   };

@@ -14,7 +14,10 @@ export const bootSeconds = 1800;
 /** The situations in which no drain is possible or needed. The caller checks the quorum, if there is one to lose. */
 type GateException = "etcd-is-down" | "etcd-is-full" | "etcd-was-restored" | "not-in-kubernetes";
 
-/** The update that the gate has admitted, or the reason for skipping the gate. */
+/**
+ * Every reboot needs either the update that the gate (the health check and drain in `gate.ts`) has admitted, or a
+ * reason for skipping the gate.
+ */
 type Permission = { update: NodeUpdate; skipsGate?: never } | { skipsGate: GateException; update?: never };
 
 interface RebootChanges {

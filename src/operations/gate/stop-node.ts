@@ -1,7 +1,7 @@
 /**
- * Stops a node without a drain. Proxmox VE prefers the guest agent for a shutdown, and Talos then drains the node for up to
- * five minutes before it stops any pod. Only a forced request and the power button skip that. A later request replaces an
- * earlier one, so a node only gets one.
+ * Stops a node without a drain. Proxmox VE prefers the guest agent for a shutdown, and Talos then drains the node for
+ * up to five minutes before it stops any pod. Only a forced request and the power button skip that. A later shutdown
+ * request replaces an earlier one, so a node only gets one request.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/poweroff/main.go, and v1alpha1_sequencer.go (`Shutdown`) and
  * v1alpha1_controller.go in internal/app/machined/pkg/runtime/v1alpha1.
  */
@@ -37,7 +37,8 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
       },
     );
   if (await vms.isRunning(vm)) {
-    // High availability starts a VM again that has stopped itself, but cannot stop one that is locked.
+    // Proxmox VE's HA manager restarts a VM that has stopped itself, so Proxmox VE must stop a managed VM. It cannot
+    // stop a locked VM, so Talos is asked then.
     if (isManaged(vm) && !vm.lock) await ask((talosctl) => preferPowerButton(node, talosctl, vms, vm.host));
     else if (await ask((talosctl) => forceShutdown(node, talosctl))) {
       if (!(await vms.hasStoppedWithin(vm, timeoutSeconds))) {
@@ -50,8 +51,8 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
 }
 
 /**
- * Stops a machine without Proxmox VE, even if it does not report its name, because the power can be about to fail.
- * Returns false if it is silent or has no configuration.
+ * Shuts a machine down through Talos alone. It continues even if the machine's identity cannot be checked, because the
+ * power can be about to fail. Returns false if the machine does not answer or has no configuration.
  * @throws Error if it may still run
  */
 export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<boolean> {
@@ -67,7 +68,7 @@ export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<
     await forceShutdown({ ...node, isUnchecked: true }, talosctl);
     await requireWithin(timeoutSeconds, async () => {
       const now = await answerOf(node, talosctl);
-      // Talos stops its API after the pods.
+      // Talos stops its API after the pods, so the node counts as stopped once the API is gone.
       if (now.kind === "silent" || now.kind === "closed") return [];
       return ["reason" in now ? now.reason : "it is still running"];
     });
@@ -92,7 +93,7 @@ export function describePowerLoss(nodes: readonly string[], timeoutSeconds: numb
   return `warning: ${nodes.join(", ")} lost power, because the shutdown did not end within ${timeoutSeconds} seconds`;
 }
 
-/** Without an address, `talosctl` would ask the nodes of its configuration. */
+/** Runs `work` with `talosctl`. Refuses a node without an address, for which `talosctl` would use its default nodes. */
 async function withTalos<T>(node: NodeAddress, { tools }: StopOptions, work: (talosctl: Talosctl) => Promise<T>) {
   if (node.address === "") throw new Error(`the address of ${node.name} is unknown`);
   return tools.use(({ talosctl }) => work(talosctl));

@@ -30,20 +30,24 @@ export interface Timeouts {
 export const noWait: Timeouts = { answer: 0, boot: 0, registration: 0 };
 
 /**
- * Remedy for an absent node: start its boot image, apply its configuration, reboot it, finish its change with a drain and a
- * reboot, or only uncordon it. A cluster without data is restored by the user, who also decides to wipe a node that cannot join because of
- * its data: in EPHEMERAL, or in the partition of etcd.
+ * Remedy for an absent node. `up` can start its boot image (`boot`), apply its configuration (`configure`), `reboot`
+ * it, drain and reboot it to `finish` an interrupted change, or `uncordon` it. The user must `restore` a cluster
+ * without data, and wipe a node whose old etcd data keeps it from joining: in EPHEMERAL (`wipe`), or in etcd's own
+ * partition (`wipe-etcd`).
  */
 type Remedy = "boot" | "configure" | "reboot" | "finish" | "uncordon" | "restore" | "wipe" | "wipe-etcd";
 
 export interface Absence {
   node: GateNode;
   remedy: Remedy;
-  /** Why `up` refuses the remedy. @default it does not */
+  /** Why `up` refuses the remedy. @default the remedy is allowed */
   problem?: string;
   /** A clause about the disk that will have Talos. @default unknown */
   disk?: string;
-  /** Set if the machine reboots into the planned system after it has joined. @default it does not */
+  /**
+   * The Talos that is already on the machine's disk, if the node joins with it and then reboots into the planned image.
+   * @default none
+   */
   kept?: KeptSystem;
 }
 
@@ -75,7 +79,7 @@ export function possiblyAbsent(plan: GateNode[], { members, nodes }: Membership,
     const seen = nodes.find((node) => node.name === name);
     const isMember = role === "worker" || members.some(({ hostname }) => hostname === shortName(name));
     const isReady = seen !== undefined && (seen.ready || waitsForNetwork(seen));
-    // Kubernetes reports a node as ready for some time after its machine was deleted.
+    // Include nodes whose machines may be gone, because Kubernetes reports such a node as ready for some time.
     const mayBeLost = lostMachine(name, created) || maintenanceAddress !== undefined;
     return !isMember || !isReady || seen.cordonedByRun || mayBeLost;
   });
@@ -99,12 +103,12 @@ export async function remedyFor(
 ): Promise<Remedy | undefined> {
   const { talosctl } = tools;
   const isNew = created.configurations.has(node.name);
-  // The new machine does not exist yet in a preview.
+  // A preview (`noWait`) cannot ask the new machine, which does not exist yet, but it will need its configuration.
   if (lostMachine(node.name, created) && timeouts === noWait) return "configure";
   let stage = await stageOf(node, talosctl, isNew ? 0 : timeouts.answer);
-  // The new machine can have been created in the meantime.
+  // Wait for a boot if this run creates the machine, which it can have done only just now.
   if (stage === undefined && lostMachine(node.name, created)) stage = await stageOf(node, talosctl, timeouts.boot);
-  // A new machine in maintenance mode has just received its configuration.
+  // Maintenance mode needs no remedy if this run creates the node's configuration, which the machine has just received.
   if (stage === "maintenance") return isNew ? undefined : "configure";
   if (stage === undefined || stage === "installing") return undefined;
   const isMember = membership.members.some(({ hostname }) => hostname === shortName(node.name));
@@ -116,8 +120,9 @@ export async function remedyFor(
 }
 
 /**
- * After a node has left its cluster, Talos only starts etcd at the next boot. A member that another one has removed keeps
- * its data, with which etcd exits at every start.
+ * Returns the remedy for a control plane node that is not an etcd member. If it has left by itself, it needs a reboot,
+ * because Talos only starts etcd at the next boot. If another node has removed it, it needs a wipe, because etcd exits
+ * at every start with the old data.
  */
 async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Talosctl): Promise<Remedy | undefined> {
   const state = await talosctl.etcdService(node);
@@ -126,7 +131,7 @@ async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Ta
   // The request fails early in a boot, while the folder is missing. Only data that was seen can justify a wipe.
   const hasData = await observe(() => talosctl.hasEtcdData(node));
   if (!hasData.isKnown || !hasData.value) return undefined;
-  // It can have joined in the meantime. A new member has no name yet.
+  // Check the members again, because the node can have joined in the meantime. A new member only has an address.
   const members = await talosctl.etcdMembers(witness);
   if (members.some(({ hostname, address }) => hostname === shortName(node.name) || address === node.address))
     return undefined;
@@ -168,7 +173,10 @@ const effectsOfRemedy: Record<Remedy, EffectKind[]> = {
   "wipe-etcd": ["refusal"],
 };
 
-/** A refusal is provisional, because `up` still repairs the other nodes, and creates the machines that a restore needs. */
+/**
+ * Classifies an absence for the preview's summary. A refusal is provisional, so that it does not keep `up` from
+ * starting: `up` still repairs the other nodes, and creates the machines that a restore needs.
+ */
 export function meaningOfAbsence(absence: Absence, cluster: string): Meaning {
   const effects: EffectKind[] = absence.kept ? ["drain", "reboot"] : effectsOfRemedy[absence.remedy];
   const nodes = [absence.node.name];

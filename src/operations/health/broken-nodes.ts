@@ -46,7 +46,7 @@ export async function findWithoutApi(
   return (await tryUntil(poll, restartSeconds)).length > 0 && isStopped ? [node] : [];
 }
 
-/** Returns false if Talos does not answer. */
+/** Returns whether Talos confirms that no API server container runs on a node; false if Talos does not answer. */
 export async function isApiServerStopped(node: GateNode, talosctl: Talosctl): Promise<boolean> {
   const containers = await observe(() => talosctl.call(node, ["containers", "--kubernetes"], { timeoutSeconds: 10 }));
   return containers.isKnown && !/:kube-apiserver\b.*CONTAINER_RUNNING/.test(containers.value.stdout);

@@ -7,7 +7,10 @@ import { foreignText } from "../observed/platform/foreign-text.ts";
 import type { Cause } from "../observed/platform/types.ts";
 import { Recovery } from "./recovery.ts";
 
-/** Returns the failures of the user's health checks as a cause. @param kubeconfig path of the file */
+/**
+ * Runs the user's `rollout.healthChecks`, and returns their failures as one entry for a diagnosis of the cluster.
+ * @param kubeconfig path of the file
+ */
 export async function checkCauses(
   kubeconfig: KubeconfigPath,
   healthChecks: readonly HealthCheck[],

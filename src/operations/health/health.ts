@@ -51,23 +51,30 @@ export function withHealth(listed: EtcdMember[], talosctl: Talosctl, asked: Etcd
   );
 }
 
-/** Completes the health of the planned control plane nodes with the members, preferably as another node lists them. */
+/**
+ * Adds etcd's member list to the health of the planned control plane nodes. The list comes from a healthy node,
+ * preferably not the leaving one.
+ */
 export async function observeEtcd(planned: EtcdHealth[], leaving: GateNode, talosctl: Talosctl): Promise<Etcd> {
   const witnesses = planned.filter(({ healthy }) => healthy).map(({ node }) => node);
   const witness = witnesses.find(({ name }) => name !== leaving.name) ?? witnesses[0];
   return { planned, members: witness ? await withHealth(await talosctl.etcdMembers(witness), talosctl, planned) : [] };
 }
 
-/** Returns why etcd would lose its quorum while a node reboots, for the repairs that cannot use the gate. */
+/** Returns why etcd would lose its quorum while a node reboots, for repairs that skip the full health check. */
 export async function quorumReasons(planned: EtcdHealth[], node: GateNode, talosctl: Talosctl): Promise<string[]> {
   return reasonsAgainstAbsence(await observeEtcd(planned, node, talosctl), { node: node.name, interrupts: true });
 }
 
-/** Returns why a node can never pass the gate with an interruption; undefined if it can, or if etcd does not answer. */
+/**
+ * Returns why a control plane node can never be interrupted: etcd has exactly two members. Undefined otherwise, or if
+ * etcd does not answer.
+ */
 export async function pairProblem(nodes: GateNode[], name: string, talosctl: Talosctl): Promise<string | undefined> {
   const node = controlPlanesOf(nodes).find((each) => each.name === name);
   const listed = node && (await observe(() => talosctl.etcdMembers(node)));
-  // This check only refuses early. The gate checks the quorum again before it interrupts the node.
+  // An unknown answer passes, because this check only refuses early. The quorum is checked again before the
+  // interruption.
   if (!listed?.isKnown) return undefined;
   const members = listed.value;
   if (members.length !== 2 || members.some(({ learner }) => learner)) return undefined;
@@ -78,7 +85,10 @@ export async function pairProblem(nodes: GateNode[], name: string, talosctl: Tal
   );
 }
 
-/** Before the platform is installed, no node is ready, and there are no workloads to disturb. */
+/**
+ * Returns whether a node only lacks its CNI plugin. Callers don't treat that as broken: before the add-ons are
+ * installed, no node is ready, and there are no workloads to disturb.
+ */
 export function waitsForNetwork({ message }: KubernetesNode): boolean {
   return /cni plugin not initialized|cni config uninitialized|network plugin is not ready/i.test(message);
 }

@@ -136,7 +136,9 @@ function nodeOf(identity: LeaseSpec["holderIdentity"]): string {
   return identity?.replace(/[._].*/, "") ?? "";
 }
 
-/** Both times are from the clock of the holder. */
+/**
+ * Returns how long the holder has had the lease. Both times are from the holder's clock, so clock skew has no effect.
+ */
 function heldSeconds({ acquireTime = "", renewTime = "" }: LeaseSpec): number {
   return (Date.parse(renewTime) - Date.parse(acquireTime)) / 1000;
 }

@@ -1,5 +1,5 @@
 /**
- * Decides whether a node may go down now. Pure functions: `tolerance.ts` observes the cluster, and the gate acts.
+ * Decides whether a node may go down now. Pure functions: `tolerance.ts` observes the cluster, and `gate/gate.ts` acts.
  *
  * The rule: etcd must keep its quorum without the node, all other nodes must work, and replicated storage must have
  * recovered from the previous node. If any of that is unknown, the node stays up. `requireReady: false` leaves only the
@@ -122,7 +122,7 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // Or its etcd works and its API server is down, so a reboot cannot begin with a drain.
+      // The same with a working etcd but a silent API server: the reboot cannot begin with a drain.
       applies: !requireReady && isOnlyControlPlane && interrupts,
       proof: ["apiStaysSilent"],
       needsQuorum: true,
@@ -137,7 +137,8 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // Its etcd answers, so the quorum counts: a node that has left the stack file can still be a member.
+      // The same restart, but the node's etcd answers. The quorum counts then, because a node that has left the stack
+      // file can still be a member.
       applies: apiFails && isOnlyControlPlane && cutsPower,
       proof: ["apiStaysSilent"],
       needsQuorum: true,
@@ -184,10 +185,10 @@ function situationOf(request: Request, { etcd, kubernetes }: Facts): Situation {
 function byTheRule(situation: Situation, facts: Facts): Decision {
   const { kubernetes, crashingKubelets } = facts;
   const quorum = quorumObstacle(situation, facts);
-  // `requireReady: false`
+  // Kubernetes was not read because of `requireReady: false`, so only the quorum counts.
   if (!kubernetes) return quorum ?? { kind: "go", canDrain: true };
   if (!kubernetes.isKnown) return quorum ?? { kind: "unknown", failure: kubernetes };
-  // A node that is not ready serves no replica, and those on it cannot recover before it is repaired.
+  // Ignore the replicas if the node is not ready: it serves none, and its replicas cannot recover before its repair.
   const replicas = situation.isNotReady ? undefined : facts.replicas;
   if (replicas?.isKnown === false) return { kind: "unknown", failure: replicas };
   if (quorum?.kind === "unknown") return quorum;
@@ -215,12 +216,13 @@ function otherNodesReasons(
 ): Unmet[] {
   const { nodes, pods } = kubernetes;
   const joined = planned.filter(({ name }) => !changing.has(name) && nodes.some((each) => each.name === name));
-  // Without the discovery service, workers only know the endpoint, and lose the API until they get the new one.
+  // During a change of the API endpoint, only control plane nodes must be ready. Without the discovery service, workers
+  // only know the old endpoint, and lose the API until they get the new one.
   const expected = hasNewEndpoint && !interrupts ? controlPlanesOf(joined) : joined;
   const unready = nodes.filter((seen) => isDown(seen) && expected.some(({ name }) => name === seen.name));
   // An earlier run can have stopped a static pod. Its node stays ready, and the same change would stop the next one.
   const stoppedPods = pods ? controlPlanesOf(joined).flatMap(({ name }) => staticPodReasons(name, pods)) : [];
-  // Kubernetes shows a node as ready for a minute after its kubelet has crashed.
+  // Kubernetes shows a node as ready for a minute after its kubelet has crashed, so Talos' report counts too.
   const crashing = crashingKubelets.filter(({ name }) => !changing.has(name) && isReadyIn(kubernetes, name));
   return waitReasons("readiness", [
     ...unready.map(({ name, message }) => `${name} is not ready${message ? `: ${message}` : ""}`),

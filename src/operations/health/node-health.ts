@@ -117,7 +117,7 @@ async function checkOnce(
     const processes: Record<string, string> = { kubelet: kubelet.pid };
     let waitsForApi = false;
     if (isControlPlane) {
-      // The only API server cannot list its own pod while it is down.
+      // If the API server is down, ignore a failed pod list: the only API server cannot list its own pod then.
       const [wanted, serves] = [await asked.wanted, await asked.serves];
       const pods = serves ? await asked.pods : ((await optionalDetail(Promise.resolve(asked.pods))) ?? []);
       for (const [component, what] of Object.entries(components)) {
@@ -148,7 +148,7 @@ async function checkOnce(
     if (!seen.ready) return because(unreadyReason(name, seen.message));
     if (status.ready) return { reasons: [], processes };
     const unmet = status.unmetConditions.map((condition) => condition.name).join(", ");
-    // Talos also counts the waiting scheduler.
+    // Talos counts a scheduler that only waits for the API server as an unready static pod. That alone is accepted.
     if (!waitsForApi || unmet !== "staticPods") return because(`${name} waits for ${unmet || "its conditions"}`);
     return { reasons: [], processes };
   } catch (error) {

@@ -42,8 +42,8 @@ export function stateOf({ ready, cordoned, cordonedByRun }: KubernetesNode): Nod
 }
 
 /**
- * Waits until all nodes of a cluster are ready. The engine finishes when a new machine has received its configuration,
- * and the machine then installs itself.
+ * Waits until all nodes of a cluster are ready. Pulumi already finishes when a new machine has received its
+ * configuration, before the machine has installed Talos.
  * @param cluster used to read from Talos why nodes are not ready. @default no causes
  * @returns nodes that are not ready after the timeout, with their state
  * @throws the reason if the signal is aborted

@@ -22,7 +22,10 @@ export interface Member {
 export interface Etcd {
   /** The control plane nodes in the stack file. */
   planned: EtcdHealth[];
-  /** The list of a healthy member, which still has the nodes that have left the stack file. Empty if none is healthy. */
+  /**
+   * The members as a healthy member lists them, including nodes that have left the stack file. Empty if none is
+   * healthy.
+   */
   members: Member[];
 }
 
@@ -50,9 +53,10 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   // A reboot would interrupt the promotion of the node's own learner.
   const own = learners.find(({ name }) => shortName(name) === shortName(node));
   if (own && interrupts) return [awaited(own)];
-  // Once the learners vote, the cluster survives the absence of its first member.
+  // With a single voter, there is no quorum to keep. That node only waits for learners, because once they vote, the
+  // cluster survives its absence.
   if (voters.length === 1) {
-    // Only a voting member is healthy. Its name in etcd can differ from that of its node.
+    // Identify the voter by its health, which only a voting member has. Its name in etcd can differ from the node's.
     const isTheVoter = planned.every((each) => !each.healthy || each.node.name === node);
     return isTheVoter ? learners.map(awaited) : [];
   }
@@ -73,7 +77,10 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   ];
 }
 
-/** Existing nodes change before new ones join and old ones leave, so a change of the members cannot help in this run. */
+/**
+ * Returns advice to append to the refusal. Existing nodes change before new nodes join and old nodes leave, so adding
+ * or removing members only helps in a separate `up`.
+ */
 function hintFor({ planned, members }: Etcd, { isHealthyPair }: { isHealthyPair: boolean }): string {
   const isAsPlanned =
     planned.length === members.length && members.every(({ name }) => planned.some(({ node }) => node.name === name));

@@ -1,4 +1,4 @@
-/** Checks whether Ceph and Longhorn have all the copies that the nodes allow. */
+/** Checks whether Ceph and Longhorn have as many copies of their data as the available nodes can hold. */
 import { observe } from "../../model/observation.ts";
 import { LastingError, type Unmet } from "../../util/wait.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
@@ -15,7 +15,10 @@ const lostRedundancy = /^(OSD_(\w+_)?DOWN|MON_DOWN|PG_(AVAILABILITY|DEGRADED)|OB
 
 type Short = Shortage & { holding: Holding };
 
-/** A volume whose replicas are all offline is faulted until one returns, and no reboot harms it. */
+/**
+ * The shortage of a volume whose replicas are all on offline nodes. It blocks no reboot: the volume is faulted until
+ * one of those nodes returns, and no reboot harms it.
+ */
 const away: Shortage = { places: [], blocksReboots: false, before: "", after: "" };
 
 /** A wait that has ended because Ceph or Longhorn has not recovered. */
@@ -44,7 +47,7 @@ export class StorageRecovery {
     const hurt = volumes.filter(({ status }) => status?.robustness === "degraded" || status?.robustness === "faulted");
     const isCephHurt = ceph.some((reason) => typeof reason === "string");
     const shortages = isCephHurt || hurt.length > 0 ? await observe(() => this.shortages(kubectl)) : undefined;
-    // If the nodes are unknown, the wait continues.
+    // If it is unknown whether there are enough nodes, assume so, and keep waiting for the recovery.
     const short = shortages?.isKnown ? shortages.value : [];
     const lasting = short.filter(
       ({ blocksReboots, holding }) => blocksReboots && (holding.driver !== cephDriver || isCephHurt),
@@ -56,7 +59,10 @@ export class StorageRecovery {
     return [...ceph, ...hurt.filter((volume) => !hasAllPossible(volume, short)).map(describeVolume)];
   }
 
-  /** Rook copies the health of Ceph once a minute, so it can be from before the last node was interrupted. */
+  /**
+   * Returns why a Ceph cluster has not recovered. Rook copies Ceph's health only once a minute, so the first report can
+   * be from before the last node was interrupted, and a newer one is awaited.
+   */
   private cephReasons(cluster: CephCluster): Unmet[] {
     const { metadata, spec, status } = cluster;
     if (!status?.ceph || spec?.external?.enable || isReportDisabled(cluster)) return [];

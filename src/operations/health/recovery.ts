@@ -92,7 +92,8 @@ async function ownReasons(check: HealthCheck, path: string, kubectl: Kubectl): P
       if (value !== undefined && allowed.includes(String(value))) return [];
       return [`has ${field} ${JSON.stringify(value) ?? "unset"} instead of ${allowed.join(" or ")}`];
     });
-    // Stack files of deployed clusters can have the form of `kubectl wait`.
+    // Also accept `Type=Status`, as in `kubectl wait`, because the stack files of deployed clusters can have that
+    // syntax.
     const [wanted, status = "True"] = condition?.split("=") ?? [];
     const seen = object.status?.conditions?.find(({ type }) => type === wanted);
     if (condition !== undefined && seen?.status?.toLowerCase() !== status.toLowerCase()) {

@@ -1,3 +1,4 @@
+/** Keeps the state of the gate, which only lets a node change while the cluster can tolerate losing it. */
 import { tryUntil, type Unmet, waitClosely } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
@@ -19,9 +20,12 @@ export interface NodeUpdate {
   reboot: boolean;
   /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
   owesReboot?: boolean;
-  /** Whether an unfinished upgrade has written a system, which kexec would start unproven. @default false */
+  /**
+   * Whether an unfinished upgrade has written a new Talos to the node's disk. The node then reboots through its
+   * firmware, because kexec would not test that the new Talos can boot. @default false
+   */
   hasWrittenSystem?: boolean;
-  /** Whether it has answered after its reboot. @default nothing has waited for that yet */
+  /** Whether the node has answered after its reboot. @default no wait for the reboot has ended yet */
   hasBooted?: boolean;
   cordoned: boolean;
   /** Whether the user has asked to restart its VM, which needs no answer of the node. @default false */
@@ -83,7 +87,7 @@ export class RolloutState {
       return [...verdict.reasons, ...unhealthy];
     });
     const check = reporting(`waiting to change ${node.name}`, progress, poll);
-    // A node that has not recovered from its own change by now will not do so during another timeout.
+    // Check only once if an earlier node has failed to recover, because another timeout would not help it.
     const unmet = await tryUntil(check, this.hasFailed() ? 0 : healthTimeoutSeconds);
     if (unmet.length > 0) throw new (isOfStorage ? MissingCopiesError : Error)(unmet.join("; "));
     if (verdict.alarm) throw verdict.alarm;
@@ -93,7 +97,8 @@ export class RolloutState {
   /** Returns whether the other nodes tolerate the absence of a node right now. @throws Error if that is unknown */
   async tolerates(node: GateNode, tools: Tools): Promise<boolean> {
     await this.options.lock.hold();
-    // A separate check, so that the one before the drain reuses none of these answers. Ceph's report takes a minute.
+    // Use a separate check, so that the check before the drain reuses none of these answers. It skips the storage,
+    // because Ceph's report takes a minute.
     const tolerance = new Tolerance({ ...this.options, storageChecks: false });
     const { reasons } = await tolerance.check({ node, interrupts: true, changing: new Set([node.name]) }, tools);
     return reasons.length === 0 && this.unhealthy.size === 0;
@@ -129,7 +134,7 @@ export class RolloutState {
     return [...this.unhealthy.keys()].some((name) => !this.inProgress.has(name));
   }
 
-  /** A node that was unhealthy after a change can have recovered. */
+  /** Checks the nodes again that were unhealthy after their change, and returns what they still lack. */
   private async unhealthyReasons(tools: Tools): Promise<Unmet[]> {
     const waiting = [...this.unhealthy].filter(([name]) => !this.inProgress.has(name));
     const reasons = waiting.map(([name, update]) => this.settle(nodeOf(this.options.cluster, name), update, tools));

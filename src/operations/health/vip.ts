@@ -1,6 +1,7 @@
 /**
- * The control plane that holds the VIP changes last. The VIP follows etcd and not the API server, so a change that stops
- * the holder's API server takes the endpoint down. On any other control plane, it is noticed before that.
+ * Finds the control plane node that holds the virtual IP (VIP), so that it changes last. The VIP follows etcd and not
+ * the API server, so a change that stops the holder's API server takes the endpoint down. On any other control plane
+ * node, such a change is noticed without an outage.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/operator/vip.go.
  */
 

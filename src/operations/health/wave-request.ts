@@ -1,7 +1,10 @@
 import { pauses } from "../../util/clock.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 
-/** Maximum age of a request that another worker can join. A node's own answer is just as old when its change begins. */
+/**
+ * Maximum age of a request that another worker can share. A worker's own answer would be just as old by the time its
+ * change begins.
+ */
 const freshMs = 1_000;
 
 /**

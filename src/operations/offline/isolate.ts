@@ -1,10 +1,11 @@
 /**
- * Keeps Kubernetes from using or waiting for offline nodes. Their objects stay, because storage drivers release the
- * volumes of a deleted node, and its kubelet would register it again without a cordon.
+ * Keeps Kubernetes from using or waiting for nodes that the stack file marks as `offline`. They are cordoned, not
+ * deleted, because storage drivers release the volumes of a deleted node, and its kubelet would register it again
+ * without a cordon.
  *
  * If a node's kubelet has stopped reporting, the following are removed too, because other programs would wait for the
  * node. The kubelet restores them when it returns:
- * - The label of its operating system, which DaemonSets select that tolerate an unreachable node.
+ * - The label `kubernetes.io/os`, which is the node selector of DaemonSets that tolerate an unreachable node.
  * - The pods of DaemonSets. Even a terminating one uses up `maxUnavailable`, and so stops a rolling update and Helm.
  * - Its addresses and mirror pods, from which `talosctl upgrade-k8s` takes the nodes and their lowest version.
  * Source: github.com/kubernetes/kubernetes, pkg/controller/daemon/update.go (`rollingUpdate`); github.com/siderolabs/talos,
@@ -49,7 +50,7 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
     if (!cluster.offline || cluster.isNew) return;
     this.due ??= this.tools.use(async (tools) => dueNodes(cluster, await settledNodes(cluster, tools)));
     const due = await observe(async () => this.due);
-    // The next call asks again.
+    // Don't cache a failure, so that the next call asks again.
     if (!due.isKnown) this.due = undefined;
     const nodes = (due.isKnown && due.value) || [];
     if (nodes.length === 0) return;
@@ -64,7 +65,10 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
     return this.done;
   }
 
-  /** The addresses are removed last, so that the next run repeats interrupted steps. */
+  /**
+   * Removes a silent node's OS label, bound pods and addresses. The addresses go last, because the next run repeats
+   * these steps as long as the node has addresses.
+   */
   private async hide(node: string, kubectl: Kubectl): Promise<void> {
     await kubectl("label", "node", node, `${systemLabel}-`);
     await tryUntil(() => deleteBoundPods(node, kubectl), controllerSeconds);

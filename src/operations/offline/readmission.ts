@@ -1,6 +1,7 @@
 /**
- * Ends the cordon of nodes that are no longer offline. The rollout upgrades and configures them like all others, and
- * keeps that cordon like a user's. Their mark in Kubernetes is removed last, so the next run continues an interrupted one.
+ * Uncordons nodes that the stack file no longer marks as `offline`. Before that, the rollout upgrades and configures
+ * them like all others, and leaves the cordon in place. Their offline mark in Kubernetes is removed last, so the next
+ * run continues after an interruption.
  */
 import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../model/message.ts";
