@@ -122,7 +122,8 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // The same with a working etcd but a silent API server: the reboot cannot begin with a drain.
+      // With `requireReady: false`, the only control plane node has a working etcd, but its API server is down. Its
+      // reboot cannot begin with a drain.
       applies: !requireReady && isOnlyControlPlane && interrupts,
       proof: ["apiStaysSilent"],
       needsQuorum: true,
@@ -137,8 +138,8 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // The same restart, but the node's etcd answers. The quorum counts then, because a node that has left the stack
-      // file can still be a member.
+      // The user restarts the VM of the only control plane node, whose etcd answers. The quorum counts then, because a
+      // node that has left the stack file can still be a member.
       applies: apiFails && isOnlyControlPlane && cutsPower,
       proof: ["apiStaysSilent"],
       needsQuorum: true,

@@ -148,7 +148,8 @@ async function checkOnce(
     if (!seen.ready) return because(unreadyReason(name, seen.message));
     if (status.ready) return { reasons: [], processes };
     const unmet = status.unmetConditions.map((condition) => condition.name).join(", ");
-    // Talos counts a scheduler that only waits for the API server as an unready static pod. That alone is accepted.
+    // Talos counts a scheduler that waits for an older API server to go (`waitsForApi`) as an unready static pod. The
+    // node is healthy if that is its only unmet condition.
     if (!waitsForApi || unmet !== "staticPods") return because(`${name} waits for ${unmet || "its conditions"}`);
     return { reasons: [], processes };
   } catch (error) {

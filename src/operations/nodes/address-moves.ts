@@ -1,6 +1,7 @@
 /**
- * Gives running nodes their new addresses. The provider only connects to the new one, so the node first boots with its
- * new configuration. Talos then updates the peer URL of its member, for which etcd needs its quorum.
+ * Gives running nodes their new addresses. Pulumi's Talos provider only connects to the new address, so the node must
+ * first reboot with its new configuration. Talos then updates the peer URL of the node's etcd member, for which etcd
+ * needs its quorum.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go.
  */
 
@@ -21,8 +22,8 @@ import { secondMachineProblem } from "../observed/find-machine.ts";
 import { answerOf, isFaulty } from "../observed/liveness/talos-probe.ts";
 
 /**
- * Sets the address of each node that has not moved yet to the one at which it runs. All operations of a run share these
- * objects, so they reach the node before and after its move.
+ * For each node that has not moved yet, sets `address` to where it runs now, and `nextAddress` to its planned address.
+ * All operations of a run share these node objects, so they reach the node before and after its move.
  */
 export async function locateNodes(
   cluster: RunningCluster,
@@ -43,7 +44,7 @@ interface MoveOptions extends OperationOptions {
   deployed: MaybeObserved;
   gate: Gate;
   changes: NodeChanges;
-  /** Nodes that Pulumi's flags leave out. @default none */
+  /** Nodes that `--target` or `--exclude` leaves out. @default none */
   spared?: ReadonlySet<string>;
   /** Restores absent nodes first. */
   rejoin: (change: "configurations") => Promise<void>;
@@ -53,8 +54,9 @@ export class AddressMoves extends Operation<MoveOptions> {
   private displaced?: Promise<void>;
 
   /**
-   * Moves the nodes at their `maintenanceAddress`, once in a run and before other nodes change, whose gate can wait for
-   * them. Skips those whose configuration would still select no port.
+   * Moves the nodes that run at their `maintenanceAddress` instead of their own address. This happens once in a run and
+   * before other nodes change, because the health checks of those changes can wait for these nodes. Skips a node whose
+   * next configuration would still match none of its network ports.
    */
   moveDisplaced(): Promise<void> {
     const { cluster, deployed, machineConfiguration, spared } = this.options;
@@ -83,10 +85,12 @@ export class AddressMoves extends Operation<MoveOptions> {
       if (cluster.isNew)
         return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
       await this.options.lock.hold();
-      // The machine at the new address can be empty, as all of them are in another subnet.
+      // Install empty machines first. The machine at the new address can be one, as all are after a move to another
+      // subnet.
       await this.options.rejoin("configurations");
       if (isBehind) {
-        // Once the node has its configuration, nothing would show that it still needs other extensions.
+        // Upgrade first: once the node has its new configuration, nothing would show that it still needs other
+        // extensions.
         const running = await tools.talosctl.machineConfiguration(node);
         if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
         await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, update) =>

@@ -1,4 +1,7 @@
-/** Request for the bootstrap program. Components import it without loading the program itself. */
+/**
+ * The command line and input of the program that bootstraps etcd. They are in a separate file, so that Pulumi
+ * components can import them without loading the program.
+ */
 import type { NodeAddress } from "../clients/talosctl.ts";
 
 /** Command that starts the program in the project folder. */
@@ -7,16 +10,19 @@ export const bootstrapProgram = "node components/talos-cluster/lifecycle/bootstr
 /** Command for an existing cluster: it only waits and does not bootstrap. */
 export const joinProgram = `${bootstrapProgram} join`;
 
-/** Environment variable with the number of reverted upgrades. The program ignores it. */
+/** Environment variable of the bootstrap command with the number of reverted upgrades. The program does not read it. */
 export const revertsKey = "ORRERY_REVERTS";
 
-/** Environment variable with the time of the last repair, in a command without a program. */
+/**
+ * Environment variable with the time of the last repair. It belongs to the marker resource in `repairs.ts`, a Pulumi
+ * command that runs nothing.
+ */
 export const repairedKey = "ORRERY_REPAIRED";
 
 export interface BootstrapRequest {
   cluster: string;
   talos: string;
-  /** Control planes sorted by suffix. The first one is bootstrapped. */
+  /** Control plane nodes, sorted by their number in the cluster. The first one is bootstrapped. */
   controlPlanes: NodeAddress[];
   timeoutSeconds: number;
 }

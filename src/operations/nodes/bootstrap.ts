@@ -36,7 +36,7 @@ export async function bootstrap(
     const result = await ensureEtcd(request, talosctl, joining, progress);
     progress?.("waiting for Kubernetes");
     await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig), progress);
-    // Control planes that join a running cluster can get their configuration later in the run.
+    // Only a new cluster waits for all voters. Nodes that join a running cluster can get their configuration later.
     if (!joining) await waitForVoters(request, talosctl, progress, (node) => firstLearnerHint(node, talosctl));
     return result;
   });
@@ -87,7 +87,7 @@ async function lookForCluster(request: BootstrapRequest, talosctl: Talosctl, joi
   return { exists, missing };
 }
 
-/** Talos rejects the bootstrap for a short time after boot, until its clock is synchronized. Other errors are final. */
+/** Bootstraps etcd on one node. Retries, because Talos rejects the bootstrap until its clock is synchronized. */
 async function bootstrapFirst(first: NodeAddress, request: BootstrapRequest, talosctl: Talosctl, progress?: Progress) {
   let result: "bootstrapped" | "exists" = "bootstrapped";
   const poll = waitingFor(first, talosctl, progress, async () => {
@@ -127,7 +127,10 @@ export async function waitForKubernetes(
 
 type LearnerHint = (node: NodeAddress) => Promise<string>;
 
-/** New members are learners, which Talos promotes one at a time. Until then, the cluster survives no failure. */
+/**
+ * Waits until all control plane nodes are voting etcd members. New members are learners, which Talos promotes one at a
+ * time. Until then, the cluster survives no failure.
+ */
 export async function waitForVoters(
   { cluster, controlPlanes, timeoutSeconds }: BootstrapRequest,
   talosctl: Talosctl,

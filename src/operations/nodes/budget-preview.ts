@@ -11,7 +11,7 @@ import {
   splitByProtection,
 } from "../gate/blocking-budgets.ts";
 
-/** Names in a preview the disruption budgets that drains would wait for, each one once. */
+/** Warns in a preview about the disruption budgets that would block drains. Each budget is only named once. */
 export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | "overrideBudgets" | "log">> {
   private budgets?: Promise<Budget[]>;
   private readonly named = new Set<Budget>();

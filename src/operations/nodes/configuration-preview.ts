@@ -1,6 +1,6 @@
 /**
  * Describes in a preview how a changed machine configuration affects a running node. The configuration is secret, so
- * the engine itself only shows a changed hash.
+ * Pulumi itself only shows a changed hash.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -26,17 +26,19 @@ import { findMachine, movedProblem, secondMachineProblem, unknownMachineProblem 
 import { talosOf } from "../upgrade/survey.ts";
 
 export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration"> {
-  /** Nodes that get the Talos system of another release. @default none */
+  /** Nodes that run the Talos version of another Orrery release before the rest of the cluster. @default none */
   canaries?: Canaries;
-  /** True if the last successful `up` had another Kubernetes version, even if the nodes have this one. @default false */
+  /**
+   * True if the last successful `up` had another Kubernetes version, even if all nodes run the new one. @default false
+   */
   isUpgrade?: boolean;
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
   /** Receives a node that `up` drains. */
   describeDrains: (nodes: string[]) => Promise<void>;
-  /** Returns why a node is a control plane that can never reboot. */
+  /** Returns why a control plane node can never reboot: etcd has exactly two members. */
   pairProblem: (node: string) => Promise<string | undefined>;
-  /** Reports what Talos does not do for a change, such as the taints of a worker. */
+  /** Reports the parts of a change that Talos does not apply itself, such as the taints of a worker. */
   describeEdit: (node: GateNode, running: string, next: string, tools: Tools) => Promise<void>;
   /** Whether this run gives a deployed node an empty machine. @default false */
   isReplacing?: boolean;
@@ -49,7 +51,8 @@ export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "clu
 const named = 4;
 
 /**
- * Settings without an immediate effect, although Talos applies them.
+ * Settings that Talos applies without a reboot, but that have no immediate effect. Each reason continues the preview's
+ * sentence about the reboot, so "the next one" is the next reboot.
  * Source: github.com/kubernetes/kubernetes: pkg/kubelet/network/dns/dns.go (a pod gets its DNS servers when it starts).
  */
 const usedLater = (): [setting: string, reason: string][] => [
@@ -107,7 +110,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     talosctl: Talosctl,
   ): Promise<string | undefined> {
     const problem = await configurationProblem(node, running, next, this.options.cluster, talosctl);
-    // An upgrade can remove a control plane first.
+    // With an upgrade, skip the check for two etcd members, because the upgrade can remove a control plane node first.
     if (problem || !sameVersions(versionsIn(running), versionsIn(next))) return problem;
     if (!changesBootSettings(running, next, talosOf(node, this.options))) return undefined;
     return this.options.pairProblem(node.name);
@@ -119,8 +122,9 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
   }
 
   /**
-   * Returns whether `up` must start although a node cannot get its configuration. The way out of such a refusal is to
-   * install one node at a time again, while the others still refuse. Without etcd, the configuration can be the repair.
+   * Returns whether `up` must start although a node cannot get its configuration. That is so while a node is being
+   * reinstalled, because the way out of such a refusal is to reinstall one node at a time, while the others still
+   * refuse. It is also so if etcd is down, because the configuration can be the repair.
    */
   private async isRepair(): Promise<boolean> {
     const { cluster, isReplacing, configured = cluster.nodes } = this.options;
@@ -132,7 +136,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     });
   }
 
-  /** Returns undefined if the configuration is for an installed machine. */
+  /** Describes the installation of a bare-metal machine, or why it is refused. Undefined if it is already installed. */
   private async describeInstallation(node: GateNode): Promise<PlannedChange | undefined> {
     if (!node.maintenanceAddress) return undefined;
     return this.tools.use(async (tools) => {
@@ -153,11 +157,11 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     return this.tools.use(async (tools) => {
       const { talosctl, write } = tools;
       const next = await this.options.machineConfiguration(node.name);
-      // Previews often run without access to the nodes.
+      // Use a short timeout, because previews often run without access to the nodes.
       const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
       if (this.options.isUpgrade) await this.options.describeUpgrade();
       const paths = changedPathsOf(running, next);
-      // With DHCP, the address is not in the configuration.
+      // With DHCP, the address is not in the configuration, so name that change separately.
       if (paths.length === 0 && node.nextAddress) paths.push("its address");
       await this.options.describeEdit(node, running, next, tools);
       if (paths.length === 0) return { what: "only its format", impact: "none" };
@@ -169,7 +173,7 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
       if (problem) return this.refusal(what, problem);
       if (!sameVersions(versionsIn(running), versionsIn(next))) {
         await this.options.describeUpgrade();
-        // The node's current Talos version may not support the new configuration.
+        // Predict the reboot without a dry run, because the node's current Talos may not support the new configuration.
         const reboot = node.nextAddress !== undefined || rebootsOn(talosOf(node, this.options), running, next);
         if (reboot) await this.options.describeDrains([node.name]);
         const settings = patchedSettings(running, next);

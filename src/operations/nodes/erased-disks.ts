@@ -1,4 +1,7 @@
-/** Calls the steps that features run when a node gets empty disks, such as marking the PVCs that lose data. */
+/**
+ * Calls the steps that Orrery's optional features run when a node gets empty disks, such as marking the PVCs that lose
+ * their data.
+ */
 import { featureParts } from "../../features.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { Erasure } from "../observed/storage/erased-claims.ts";
@@ -6,7 +9,7 @@ import type { Erasure } from "../observed/storage/erased-claims.ts";
 export interface ErasureAccess {
   /** Runs `work` with access to the cluster. */
   withTools: (work: (tools: Tools) => Promise<void>) => Promise<void>;
-  /** @default another attempt follows, which reports the failures */
+  /** Receives failures. @default they are not reported, because a later attempt reports them */
   warn?: (message: string) => void;
 }
 
@@ -26,7 +29,10 @@ export async function beforeErasure(...args: Parameters<Required<ErasureSteps>["
   for (const feature of erasureSteps()) await feature.beforeErasure?.(...args);
 }
 
-/** @param folder undefined if the run keeps no record of erased disks */
+/**
+ * Lets the features finish their steps for disks that were erased earlier.
+ * @param folder with the local notes about erased disks; undefined if the run keeps none
+ */
 export async function catchUpOnErasures(folder: string | undefined, access: ErasureAccess): Promise<void> {
   if (folder !== undefined) for (const feature of erasureSteps()) await feature.catchUpOnErasures?.(folder, access);
 }

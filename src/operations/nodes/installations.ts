@@ -1,7 +1,8 @@
 /**
- * Follows nodes from their first configuration until they run the installed Talos. The provider only sends the
- * configuration, which a machine keeps in memory: after a failed installation or a power loss, it is in maintenance mode
- * again, and the engine sees no change. Talos tries to pull its installer for 20 minutes.
+ * Follows nodes from their first configuration until they run the installed Talos. Pulumi's Talos provider only sends
+ * the configuration, which a machine keeps in memory. After a failed installation or a power loss, the machine is in
+ * maintenance mode again, but Pulumi sees no change, so this file sends the configuration again. Talos tries to pull
+ * its installer for 20 minutes.
  * Source: github.com/siderolabs/talos, v1.14.1: `Install` in internal/app/machined/pkg/runtime/v1alpha1.
  */
 
@@ -19,7 +20,7 @@ import type { FirstBoots } from "./vms/first-boot.ts";
 
 export interface InstallationOptions
   extends Pick<OperationOptions, "healthTimeoutSeconds" | "log" | "progress" | "machineConfiguration"> {
-  /** @default no VM is reset */
+  /** Resets new VMs whose first boot hangs. @default no VM is reset */
   firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
   /** Runs between the check of a machine and its installation. @default nothing */
   beforeInstall?: (at: NodeAddress) => Promise<void>;
@@ -28,12 +29,14 @@ export interface InstallationOptions
 /** A node that is not installed yet, or has not joined yet. */
 export interface Awaited {
   node: GateNode;
-  /** What it lacks, if it is not being installed. Undefined if only an installation is awaited. */
+  /**
+   * Why the node has not arrived, reported unless it is installing Talos. Undefined if only an installation is awaited.
+   */
   reason?: Unmet;
 }
 
 interface Attempt {
-  /** The boot time of the machine when this run sent its configuration. @default it has not got one */
+  /** The machine's boot time when this run sent its configuration. @default this run has sent none */
   configuredIn?: string;
   obstacles?: string[];
 }
@@ -79,7 +82,7 @@ export class Installations {
   async follow({ node, reason }: Awaited): Promise<Unmet[]> {
     const attempt = this.attempts.get(node.name) ?? {};
     const found = await findMachine(node, this.tools);
-    // A machine stops answering while it installs Talos, which must not be mistaken for a hung first boot.
+    // Once a machine has answered, never reset its VM: its silence during the installation is not a hung first boot.
     if (found) this.options.firstBoots?.exempt(node.name);
     if (found?.status.stage === "maintenance") return [`${node.name}: ${await this.configure(node, found)}`];
     const isInstalling = found?.status.stage === "installing";
@@ -127,7 +130,7 @@ export class Installations {
     if (configuredIn !== undefined) {
       this.hasFailed = true;
       const log = this.logs.get(node.name) ?? "";
-      // The obstacles explain a failed pull better.
+      // Only use the log if the installer itself has failed. A failed image pull is better explained by `obstacles`.
       const logged = /failed: exit code/.test(log) ? installerCause(node, log) : undefined;
       const cause =
         (logged ? describeCause(logged) : obstacles?.join(", and ")) ??

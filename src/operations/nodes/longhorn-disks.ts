@@ -1,7 +1,7 @@
 /**
- * Makes Longhorn accept the disks of nodes that were installed again. It keeps the UUID of each disk, even of a deleted
- * node, and rejects a folder with another one. Without that record, it takes the UUID from the folder, so a disk that
- * was kept also keeps its replicas.
+ * Makes Longhorn accept the disks of reinstalled nodes, by clearing the disk UUIDs in its node objects. Longhorn keeps
+ * each UUID, even of a deleted node, and rejects a folder with another UUID. Without a stored UUID, it takes the UUID
+ * from the folder, so a disk that was kept also keeps its replicas.
  * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/node_controller.go (`findNotReadyAndReadyDiskMaps`),
  * webhook/resources/node/validator.go (`Delete`).
  */

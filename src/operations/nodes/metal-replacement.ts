@@ -32,7 +32,7 @@ interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
   plan: NodePlan;
   /** Whether the stack file sets the address that the machine has without a configuration. */
   hasBootAddress: boolean;
-  /** Whether Tinkerbell only learns of the new machine in the next `up`. */
+  /** Whether the new machine only boots in the next `up`, which registers it with Tinkerbell for its network boot. */
   isBootedLater: boolean;
   /** Receives the description of each step after the checks, and can reject it. */
   beforeStep: (step: string) => void;
@@ -48,7 +48,8 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       this.refuse(await unknownMachineProblem(node, tools));
       const found = await findMachine(node, tools);
       const stage = found?.status.stage;
-      // This also waits until Kubernetes has noticed the loss. Until then, `up` would skip the node.
+      // This check also waits until Kubernetes has noticed that the old machine is gone. Until then, `up` would skip
+      // the node.
       if (!found || stage === "maintenance") this.refuse(await oldMachineProblem(node, cluster, tools));
       if (!found) return this.refuse(isBootedLater ? undefined : await describeMissing(node, tools));
       if (stage === "installing") return;
@@ -60,7 +61,10 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     });
   }
 
-  /** Returns why Talos would not be on `installDisk`. @param waiting machine in maintenance mode. @default the running node */
+  /**
+   * Returns why Talos would stay on another disk than `installDisk`.
+   * @param waiting the machine in maintenance mode. @default the running node is checked
+   */
   private async diskProblem(
     node: GateNode,
     waiting: NodeAddress | undefined,
@@ -76,7 +80,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     const keep = `to keep it there, set \`installDisk: ${stable ?? disk}\``;
     if (system && mayBeSwapped(this.options.plan.metal?.installDisk, system, disks))
       return `${stay}, and ${namesCanChange}; ${keep}; to move it, select another disk:${listDisks(disks)}`;
-    // Talos accepts no reset in maintenance mode.
+    // Talos accepts no reset in maintenance mode, so the user must erase the disk of a waiting machine in another way.
     const erase = waiting ? "take that disk out or erase it" : eraseHint(node);
     return `${stay}; ${keep}; to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`;
   }
@@ -101,7 +105,8 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       );
     }
     this.refuse(node.isKept && keptProblem(node.name));
-    // The stack file can have MAC addresses of both machines.
+    // The same machine is reused if it has one of the node's MAC addresses and no new machine waits. The address alone
+    // doesn't tell, because the stack file can list MAC addresses of both the old and the new machine.
     const isSame =
       !node.macAddresses?.length ||
       (hasMacOf(node, await tools.talosctl.links(node)) && !(await findWaiting(node, tools)));
@@ -127,10 +132,11 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     this.refuse(problem);
     beforeStep(`removing ${node.name} from its cluster`);
     await removal.leave(leaving);
-    // The drain can take minutes.
+    // Check again, because the drain can take minutes.
     await check();
     beforeStep(`resetting the machine of ${node.name}`);
-    // In maintenance mode, a retired machine could get the node's address from DHCP.
+    // Only a reused machine reboots. A retired machine powers off, because in maintenance mode it could get the node's
+    // address from DHCP.
     await tools.talosctl.reset(node, isSame);
   }
 

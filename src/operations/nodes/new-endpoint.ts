@@ -12,11 +12,16 @@ interface EndpointOptions extends OperationOptions, Pick<AddressPlan, "endpoint"
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
 }
 
-/** Checks that a changed endpoint leads to the cluster. Other checks would fall back to the control planes' own addresses. */
+/**
+ * Checks that a changed API endpoint leads to the cluster. Other checks would not notice a wrong endpoint, because they
+ * fall back to the control plane nodes' own addresses.
+ */
 export class NewEndpoint extends Operation<EndpointOptions> {
   private hasAnswered = false;
 
-  /** Runs before a node changes. A new VIP cannot answer before the first control plane has it. */
+  /**
+   * Runs before a node changes. Only checks once a control plane node holds the new VIP, which cannot answer earlier.
+   */
   async before(name: string): Promise<void> {
     const { cluster, vip } = this.options;
     if (this.hasAnswered) return;
@@ -43,7 +48,8 @@ export class NewEndpoint extends Operation<EndpointOptions> {
     const ask = async (...flags: string[]) =>
       (await kubectl()).kubectl("get", "--raw", "/readyz", "--server", endpoint, "--request-timeout=10s", ...flags);
     const reasons = await tryUntil(async () => {
-      // A certificate only gets the new name with the configuration, but a proxy can route by that name.
+      // Try the endpoint's own name first, because a proxy can route by it. Fall back to `kubernetes`, because a node's
+      // certificate only gets the new name with the new configuration.
       if (!(await observe(ask)).isKnown) await ask("--tls-server-name", "kubernetes");
     }, answerSeconds);
     this.hasAnswered = reasons.length === 0;

@@ -1,4 +1,7 @@
-/** Connects the operations on a cluster's nodes to Pulumi's resource hooks. */
+/**
+ * Connects the operations on a cluster's nodes to Pulumi's resource hooks. "The engine" is Pulumi's, and "the gate" is
+ * the health check and drain that every change of a running node passes.
+ */
 import { AsyncResource } from "node:async_hooks";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -62,22 +65,22 @@ import { observeDiskUse } from "./vms/disk-use.ts";
 import { withErasureMarks } from "./vms/erasure-hooks.ts";
 import { vmHooks } from "./vms/update-hooks.ts";
 
-/** Time for a preview to wait for values, in milliseconds. Known values are available immediately, others never. */
+/** Time for a preview to wait for Pulumi outputs, in milliseconds. Known outputs resolve at once, and others never. */
 const knownWithinMs = 2_000;
 
 interface NodeHooksArgs extends Pick<MachineContext, "facts" | "config" | "shared" | "image" | "emptiedNode"> {
   /** Cluster in the state of the stack, with the answers of the running systems. */
   deployed: MaybeObserved;
-  /** Nodes that get the Talos system of another release. @default none */
+  /** Nodes that run the Talos version of another Orrery release before the rest of the cluster. @default none */
   canaries?: Canaries;
-  /** Systems that the nodes must run. */
+  /** The Talos images and Kubernetes versions that the nodes must run. */
   systems: PlannedSystems;
   talosconfig: pulumi.Output<string>;
   snapshots: { folder: string; password: pulumi.Output<string> };
   /** Bucket that also receives the snapshots. @default none */
   backupStore?: pulumi.Output<StoreAccess>;
   configurations: Map<string, pulumi.Output<string>>;
-  /** State of the stack. Nodes of a destroyed cluster are not removed from it first. */
+  /** State of the stack. If the whole cluster is being destroyed, its nodes do not leave it one by one first. */
   deployedStack: DeployedStack;
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;
@@ -93,17 +96,20 @@ interface NodeHooksArgs extends Pick<MachineContext, "facts" | "config" | "share
   isMachineReplaced: (node: string) => boolean;
 }
 
-/** Hooks of a cluster. All nodes share them, because resources have the names of their nodes. */
+/** Hooks of a cluster. All nodes share them: a hook knows its node from the name of the resource. */
 export class NodeHooks {
   /** Hooks for VMs: disks and networks only change while the cluster tolerates it. */
   readonly machine: pulumi.ResourceHookBinding;
   /** Hooks for machine configurations: they change through the gate, and nodes leave the cluster before a deletion. */
   readonly configuration: pulumi.ResourceHookBinding;
-  /** Hooks for the resource of the upgrade. */
+  /** Hooks for the resource that stands for the cluster's upgrade. */
   readonly upgrade: UpgradeHooks;
   /** Waits until the control planes have installed Talos. */
   readonly beforeBootstrap: pulumi.ResourceHook;
-  /** Returns nodes to the release, if the stack file has reverted an interrupted upgrade. @default nothing to revert */
+  /**
+   * Returns nodes to the stack file's versions, if the user has reverted an interrupted upgrade there. @default nothing
+   * to revert
+   */
   readonly revert?: pulumi.ResourceHook;
   /** Versions of a reverted upgrade, until no node runs them. */
   revertedUpgrade?: Versions;
@@ -116,7 +122,7 @@ export class NodeHooks {
   private readonly stack = pulumi.getStack();
   private readonly reportDeletion = deletionLog();
   private readonly proxmox: ProxmoxApi;
-  /** Folder for the record of erased disks. A recovery of etcd keeps its own record. */
+  /** Folder for the local notes about erased disks. Unset during a recovery of etcd, which keeps its own notes. */
   private readonly erasureFolder?: string;
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
@@ -133,11 +139,13 @@ export class NodeHooks {
     // The folder with the cluster's credentials is next to that of the snapshots.
     if (deployed.isBootstrapped && !args.awaitsEtcd) this.erasureFolder = join(dirname(snapshots.folder), name);
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
-    // `orrery` has announced the whole plan, and only shows the messages of components.
+    // Announcements belong to no component. That hides them in `orrery`, which has already announced the whole plan and
+    // only shows the messages of components.
     const announce = hookLog("info");
     const progress = statusLog(component);
     const isNewCluster = !deployed.isBootstrapped && !args.awaitsEtcd;
-    // A removed control plane node stays a member until the new ones have their system.
+    // Count the deployed nodes too: a removed control plane node stays an etcd member until the new nodes have their
+    // planned Talos.
     const members = [...facts.nodes, ...[...deployed.nodes].map(([node, { role }]) => ({ name: node, role }))];
     const names = new Set(members.flatMap((node) => (node.role === "controlplane" ? node.name : [])));
     const situation = { isNewCluster, hasEtcdPair: deployed.isBootstrapped && !args.awaitsEtcd && names.size === 2 };
@@ -149,7 +157,8 @@ export class NodeHooks {
     this.upgradeTimes = deployed.upgradeTimes;
     const reportUpgrade = upgradeLog(component);
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
-    // A selection can skip the installer, and the configurations then stay unknown in the update too.
+    // `--target` or `--exclude` can skip the build of the installer image, and the configurations then stay unknown in
+    // the update too. Waiting for them would never end, so the hooks fail instead.
     const canStayUnknown = savesPlan() || (!this.isPreview && isPartial(engineCommand().selection));
     this.operations = once(
       AsyncResource.bind(async () =>
@@ -215,7 +224,7 @@ export class NodeHooks {
     });
     return this.repairs.during(async () => {
       const { nodes } = this.args.deployed;
-      // Only an update gives a new VM its ID.
+      // If a new VM gets an ID, this run is an update and not a refresh or destroy, so repairs are allowed.
       for (const { name } of this.args.facts.nodes.filter(({ name }) => nodes.get(name)?.vmId === undefined)) {
         const vm = this.args.machineOf(name) as pulumi.CustomResource | undefined;
         vm?.id.apply((id) => id && this.repairs.noteUpdate());
@@ -240,7 +249,7 @@ export class NodeHooks {
     return holder.isKnown ? holder.value : undefined;
   }
 
-  /** Returns whether the nodes run the release. An `up --target` can skip the upgrade. */
+  /** Returns whether the nodes run the planned versions. An `up --target` can skip the upgrade. */
   async isUpgraded(): Promise<boolean> {
     const texts = await Promise.all([...this.args.configurations.values()].map(knownValue));
     return !texts.includes(undefined) && (await this.operations()).isUpgraded();
@@ -260,7 +269,8 @@ export class NodeHooks {
   /** Runs what the hook of a node's configuration would run up to the upgrade, in the same order. */
   private upgradeBefore(name: string): Promise<void> {
     return this.step(async ({ created, configurations: { changes, moves, newEndpoint, repairFirst } }) => {
-      // With `--continue-on-error`, the engine only skips resources that have a stored dependency on the failed one.
+      // Stop after a failed node. With `--continue-on-error`, the engine only skips resources that have a stored
+      // dependency on the failed resource.
       if (this.hasFailed) throw new Error("the upgrade has not begun, because the change of a node has failed");
       if (created.configurations.has(name)) return changes.beforeJoin();
       await this.beforeChanges();
@@ -271,12 +281,12 @@ export class NodeHooks {
       const isMoved = facts.nodes.some(
         (node) => node.name === name && node.addresses[0] !== deployed.nodes.get(name)?.address,
       );
-      // The move has its own checks, and starts the upgrade after them.
+      // A node that gets a new address starts the upgrade later, after the checks of that move.
       if (!isMoved) await changes.upgradeBefore(name);
     });
   }
 
-  /** Records in a preview where `up` runs a {@link step}. */
+  /** Adds a hook that notes in a preview that `up` would run a {@link step}. */
   private withPreviewedSteps(kind: string, hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
     if (!this.isPreview) return hooks;
     const note = resourceHook(`${this.name}-${kind}-step`, () => this.repairs.noteUpdate(), { onDryRun: true });
@@ -307,7 +317,8 @@ export class NodeHooks {
   }
 
   /**
-   * Shows the repairs resource in a preview. `up` only needs that resource if no {@link step} runs before the repairs.
+   * Shows the marker resource of `repairs.ts` in a preview. `up` only needs it if no {@link step} runs before the
+   * repairs.
    */
   private async announceRepairs(): Promise<void> {
     const { facts, resourceOf, deployed } = this.args;
@@ -391,7 +402,7 @@ export class NodeHooks {
     const after = resourceHook(`${name}-healthy`, ({ name: node }) =>
       this.step(async ({ configurations: { changes } }) => changes.after(node)),
     );
-    // No other hook runs after a failed update.
+    // No other hook runs after a failed update, so this one takes the node out of the gate and releases the lock.
     const failed = new pulumi.ErrorHook(
       `${name}-not-applied`,
       aboutThisStack(async ({ name: node }) => {
@@ -451,10 +462,11 @@ export class NodeHooks {
 
   private async leave({ name: node, oldInputs }: pulumi.ResourceHookArgs): Promise<void> {
     const { vmId, live, foundAt, bootAddresses: [first = ""] = [] } = this.args.deployed.nodes.get(node) ?? {};
-    // The inputs are those of a VM if it has waited for its host.
+    // If the node has waited for its host, the stored inputs are a VM's and lack `node`, so use its boot address.
     const { node: stored = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
     const address = foundAt ?? stored;
-    // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
+    // Refuse a replacement of the VM here. The VM's own hook would refuse after the configuration is deleted, and the
+    // next `up` would create the configuration again, which skips the gate.
     if (this.args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
     const { configurations, options } = await this.operations();
     const { removal } = configurations;
@@ -464,14 +476,15 @@ export class NodeHooks {
       }
       return removal.leave({ name: node, address, keepsRunning: endpoint !== undefined });
     }
-    // Bare-metal machines would keep running a destroyed cluster, whose credentials are deleted.
+    // Reset bare-metal machines, or they would keep running a destroyed cluster whose credentials are deleted.
     if (endpoint !== undefined) await removal.reset({ name: node, address });
     await this.resetUnrecorded();
   }
 
   /**
-   * Resets the machines of a destroyed cluster that have no resource, because their first answer was lost. Without a
-   * deletion guard, only the deletion of the secrets shows a destroy, so the other new machines are reset here too.
+   * Resets the bare-metal machines of a destroyed cluster that have no resource, because the response to their first
+   * configuration was lost. If the stack has no deletion guard (the resource whose deletion announces a destroy), a
+   * destroy only shows when the secrets are deleted. The other new machines are then reset here too.
    */
   readonly resetUnrecorded = once(async (): Promise<void> => {
     const { deployedStack } = this.args;
@@ -494,7 +507,7 @@ export class NodeHooks {
   private async describeInstallation(name: string): Promise<PlannedChange | undefined> {
     const { cluster } = (await this.operations()).options;
     const node = cluster.nodes.find((each) => each.name === name);
-    // The preview of a new cluster has no credentials, and maintenance mode needs none.
+    // Use the stored credentials. The preview of a new cluster has none, but maintenance mode needs none either.
     const talosconfig = async (): Promise<string> =>
       requireCredential(this.args.deployed.talosconfig?.(), "talosconfig");
     return node?.installDisk ? previewInstallation(node, { ...cluster, talosconfig }) : undefined;

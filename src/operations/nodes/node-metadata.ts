@@ -1,7 +1,8 @@
 /**
- * Sets and removes the taints and labels that a worker must not change itself. An edit first annotates the node. The
- * end of the rollout then applies the taints and labels of the configuration that the node runs. So any later `up`
- * finishes an interrupted edit.
+ * Sets and removes the taints and labels that a worker's kubelet is not allowed to change. An annotation on the node
+ * (the record) lists those that Orrery owns. An edit of the configuration first updates that record, and the end of the
+ * rollout then applies the taints and labels of the configuration that the node runs. So any later `up` finishes an
+ * interrupted edit.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -34,7 +35,7 @@ import {
   union,
 } from "../configuration/owned-metadata.ts";
 
-/** Kubelets and controllers change their nodes too, so a write can meet a conflict. */
+/** Attempts for a write, which can conflict with the changes of kubelets and controllers. */
 const attempts = 4;
 
 /** Number of pods that a warning lists. */
@@ -54,10 +55,13 @@ interface DueNode {
 }
 
 export class NodeMetadata extends Operation<NodeMetadataOptions> {
-  /** Nodes that have been reported. */
+  /** Messages that have already been logged. */
   private readonly described = new Set<string>();
 
-  /** Records on a node what its running configuration owns. @throws Error if that fails although the edit needs it */
+  /**
+   * Before a node's configuration changes, records on the node which taints and labels Orrery owns so far.
+   * @throws Error if that fails and the change affects them
+   */
   async prepare(node: GateNode, running: string, next: string, tools: Tools): Promise<void> {
     const { name } = node;
     const [before, after] = [wantedBy(running), wantedBy(next)];
@@ -71,7 +75,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       const record = recordText({ ...union(before, recordOn(object)), isDue: true });
       return { metadata: { annotations: { [ownedMark]: record ?? null } } };
     }).catch((error: unknown) => {
-      // Another edit can be the repair of the Kubernetes API.
+      // Only fail if the taints or labels change. Any other edit continues, because it can be the repair of the API.
       if (isEdited)
         throw new Error(
           `${name} was not changed: cannot record its taints and labels: ${messageOf(error)}; run \`up\` again`,
@@ -107,7 +111,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     const describe = async (tools: Tools): Promise<string[]> => {
       const due = await this.findDue(nodes, tools);
       for (const { object, wanted } of due) await this.report(object, changeOf(object, wanted), tools);
-      // `drift` previews with a refresh, and only warns about a node without a record.
+      // With a refresh, as in `drift`, a node without a record only gets the warning above, and is not returned.
       return due.flatMap(({ object }) => (recordOn(object) || !this.options.isRefreshed ? object.metadata.name : []));
     };
     const due = await whileAnswering(() => observe(() => this.tools.use(describe)));
@@ -117,7 +121,8 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   }
 
   /**
-   * Must be called after the configurations have changed, and the new nodes have joined.
+   * Applies the pending taints and labels. Must be called after the configurations have changed, and the new nodes have
+   * joined.
    * @param seen nodes that Kubernetes has listed since then; new ones can be missing. Empty if it does not
    * answer. @default the cluster is new
    */
@@ -143,8 +148,8 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   }
 
   /**
-   * Selects the nodes whose taints or labels may have to change, without sending a request. A node without a record has
-   * no restricted labels.
+   * Selects the nodes whose taints or labels may have to change, without sending a request. A node without a record is
+   * assumed to lack the labels that only an administrator can set.
    */
   private candidates(seen: readonly KubernetesNode[]): GateNode[] {
     const { cluster, planned, isRefreshed } = this.options;
@@ -157,7 +162,9 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     });
   }
 
-  /** A node whose configuration cannot be read is left to a later run. */
+  /**
+   * Returns the nodes whose taints, labels or record must change. A node that does not answer is left to a later run.
+   */
   private async findDue(nodes: readonly GateNode[], { talosctl, kubectl }: Tools): Promise<DueNode[]> {
     const { isRefreshed, log } = this.options;
     const objects = await (await kubectl()).objects();

@@ -48,20 +48,20 @@ interface NodeOperationsArgs
     Pick<OperationOptions, "log" | "announce" | "progress" | "lock" | "machineConfiguration"> {
   deployed: MaybeObserved;
   deployedStack: Pick<DeployedStack, "newVms">;
-  /** Nodes that get the Talos system of another release. @default none */
+  /** Nodes that run the Talos version of another Orrery release before the rest of the cluster. @default none */
   canaries?: Canaries;
-  /** Systems that the nodes must run. */
+  /** The Talos images and Kubernetes versions that the nodes must run. */
   systems: PlannedSystems;
   proxmox: ProxmoxApi;
   cluster: RunningCluster;
   snapshot: SnapshotOptions;
-  /** Folder for the record of erased disks. @default there is no record */
+  /** Folder for the local notes about erased disks. @default no notes are kept */
   erasureFolder?: string;
   values: ConfigurationPreviewOptions["values"];
   /** Logs what the user should see without a warning. */
   report: (message: string) => void;
   reportUpgrade: (upgrade: PlannedUpgrade) => void;
-  /** Nodes that Pulumi's flags leave out. @default none */
+  /** Nodes that `--target` or `--exclude` leaves out. @default none */
   spared?: ReadonlySet<string>;
   /** Runs before an absent node is changed, and can reject that. */
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
@@ -95,7 +95,7 @@ export interface NodeOperations {
   vms: VmOperations;
   end: EndOperations;
   previews: NodePreviews;
-  /** Returns whether all nodes answer and run the release. */
+  /** Returns whether all nodes answer and run the planned versions. */
   isUpgraded: () => Promise<boolean>;
 }
 
@@ -202,7 +202,7 @@ function createFirstBoots(
   });
 }
 
-/** Creates the operations for new and absent nodes, which need no gate. */
+/** Creates the operations for new and absent nodes, which need no drain or check of the other nodes. */
 function createRepairs(
   { facts, deployed, image, systems, proxmox: api, beforeRepair, erasureFolder }: NodeOperationsArgs,
   options: OperationOptions,
@@ -264,7 +264,7 @@ function upgradeOptionsOf(
     describeDrains: previews.describeDrains,
     waves: waves.map((wave) => wave.map((node) => node.name)),
     times: deployed.upgradeTimes,
-    // A continued upgrade takes less time.
+    // Don't store the durations of a continued upgrade, which takes less time than a whole one.
     measured: deployed.upgradingTo ? () => {} : measured,
     log: report,
     warn: options.log,
@@ -287,7 +287,7 @@ function createCatchUp(
     }).run();
   const isUnfinished = ({ name, address }: GateNode): boolean => {
     const stored = deployed.nodes.get(name);
-    // Only the outputs of a successful `up` have the role.
+    // The role is only stored in the outputs of a successful `up`, so a configured node without one is unfinished.
     if (stored?.address !== undefined) return stored.role === undefined;
     const isRenamed = [...deployed.nodes.values()].some((other) => other.address === address);
     return !isRenamed && !pulumi.runtime.isDryRun();

@@ -1,4 +1,7 @@
-/** The guards that the preflight asks about changed, renamed and removed nodes. */
+/**
+ * Adds the checks of changed, renamed and removed nodes to the preflight, which can refuse an `up` before it changes
+ * anything.
+ */
 import type * as pulumi from "@pulumi/pulumi";
 import { type PlannedChange, verdictOfChange } from "../../model/effects.ts";
 import type { Deployed } from "../../model/facts.ts";
@@ -19,7 +22,7 @@ interface Nodes {
   deployedStack: DeployedStack;
 }
 
-/** @param hooks of configurations, before an update and before a creation */
+/** @param hooks of the machine configurations: `before` runs before an update, and `rename` before a creation */
 export function addNodeGuards(
   hooks: Record<"before" | "rename", pulumi.ResourceHook>,
   { deployed, configurations, deployedStack: { preflight } }: Nodes,
@@ -27,7 +30,8 @@ export function addNodeGuards(
   removalVerdict: (node: string) => Promise<Verdict>,
 ): void {
   if (!preflight) return;
-  // A configuration waits for the build of its installer, and stays unknown if `--target` or a destroy skips that.
+  // A configuration waits for the build of its installer image, and stays unknown if `--target` or a destroy skips that
+  // build. It is then not checked.
   const texts = new Map([...configurations].map(([node, text]) => [node, observe(() => requireKnown(text, node))]));
   preflight.needs(Promise.all(texts.values()));
   withPreflight(hooks.before, async ({ name }) => {

@@ -57,12 +57,15 @@ export class NodePreviews {
     return this.args.describeAlarm();
   }
 
-  /** Returns why a control plane node can never reboot. Only asks etcd if the state has two, since previews often lack access. */
+  /**
+   * Returns why a control plane node can never reboot: etcd has exactly two members. Only asks etcd if the state has
+   * two control plane nodes, because previews often have no access to the cluster.
+   */
   readonly pairProblem = async (node: string): Promise<string | undefined> => {
     const { cluster } = this.args.options;
     if (controlPlanesOf(clusterInState(this.args.deployed).nodes).length !== 2) return undefined;
     const ask = () => new ClusterTools(cluster).use(({ talosctl }) => pairProblem(cluster.nodes, node, talosctl));
-    // Without an answer, the gate still refuses the reboot in `up`.
+    // Report nothing without an answer, because `up` checks the quorum before the reboot anyway.
     const problem = await whileAnswering(() => observe(ask));
     return problem?.isKnown ? problem.value : undefined;
   };

@@ -1,6 +1,6 @@
 /**
  * Restores planned nodes that are outside their cluster: a recreated machine, a control plane that left etcd before its
- * removal was interrupted, or a node that an interrupted run left cordoned. The engine sees no change in these cases.
+ * removal was interrupted, or a node that an interrupted run left cordoned. Pulumi sees no change in these cases.
  * Source: github.com/siderolabs/talos, v1.11.5: internal/pkg/etcd/etcd.go (`LeaveCluster` stops etcd and deletes its
  * data) and internal/app/machined/pkg/system/services/etcd.go (a control plane without data joins when etcd starts).
  */
@@ -77,11 +77,11 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   /** Returns whether this run starts the VM of a node. */
   isStarted: (node: string) => boolean;
   bootImages: Pick<BootImages, "findIdle" | "boot">;
-  /** @default no VM is reset */
+  /** Resets new VMs whose first boot hangs. @default no VM is reset */
   firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
   /** Cordons a node whose user volumes are not ready. */
   volumeCordon: Pick<VolumeCordon, "check">;
-  /** Folder for the record of erased disks. @default there is no record */
+  /** Folder for the local notes about erased disks. @default no notes are kept */
   erasureFolder?: string;
 }
 
@@ -107,7 +107,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     try {
       requireTools(cluster.talos);
     } catch (error) {
-      // An `up` without changes to nodes does not need this check.
+      // Missing tools only cause a warning, because an `up` without changes to nodes does not need this check.
       log(`cannot check the nodes of cluster ${cluster.name}: ${messageOf(error)}`, { reason: "postponed" });
       return;
     }
@@ -117,12 +117,13 @@ export class Rejoin extends Operation<RejoinOptions> {
       this.seen = membership.nodes;
       for (const node of membership.nodes.filter(({ name }) => isInstalling(name)))
         await this.options.volumeCordon.check(node, tools);
-      // A new node can have the name of one that was removed.
+      // A new node can have the name of a removed node, whose disks Longhorn still remembers.
       await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
       const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
       await new Arrival(this.options).afterBootstrap(absent, isInstalling);
       await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
-      // A webhook for PVCs can have needed a restored node.
+      // Try again to mark PVCs on erased disks. The first attempt can have failed at a webhook that needed a restored
+      // node.
       await catchUpOnErasures(this.options.erasureFolder, { withTools: (work) => work(tools), warn: log });
     });
   }
@@ -153,7 +154,7 @@ export class Rejoin extends Operation<RejoinOptions> {
   /** Configures the empty machines of a cluster without etcd, because a snapshot can only be restored on configured ones. */
   prepareRestore(): Promise<void> {
     const { cluster, created } = this.options;
-    // An interrupted run can have created the VM of a control plane.
+    // Wait for all control plane nodes, because an interrupted run can have created a VM that still boots.
     const booting = cluster.nodes.filter(({ name, role }) => role === "controlplane" || lostMachine(name, created));
     return this.tools.use(async (tools) => this.configureLost(await this.findLost(booting, tools), tools));
   }
@@ -177,7 +178,7 @@ export class Rejoin extends Operation<RejoinOptions> {
         if (problem.isKnown && problem.value) return [{ node, remedy: "configure", problem: problem.value }];
         const remedy = await observe(() => this.remedy(node, membership, tools, noWait));
         const failed = [problem, remedy].find((each) => !each.isKnown);
-        // The caller reports a preview that it has cancelled.
+        // Don't warn if the caller has cancelled the preview, because it reports that itself.
         if (failed && !stopSignal()?.aborted) {
           const text = `cannot check whether \`up\` must restore ${node.name}: ${failed.reason}`;
           this.options.log(text, { effects: ["unknown"], nodes: [node.name], reason: "unchecked-nodes" });
@@ -204,7 +205,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     return (await Promise.all(asked)).flat();
   }
 
-  /** Returns the members before the changes; undefined if the cluster is not available. */
+  /**
+   * Restores the wanted nodes that are absent. Returns the cluster's members from before that; undefined if the cluster
+   * is not available.
+   */
   private async restore(
     tools: Tools,
     isWanted: (node: GateNode, membership: Membership) => boolean,
@@ -229,7 +233,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       if (remedy === "wipe" || remedy === "wipe-etcd")
         throw new RunError(describeAbsence({ node, remedy }, cluster.name));
       await this.options.beforeRepair([node.name]);
-      // The node can be absent because of another run.
+      // Take the cluster's lock first, because the node can be absent because of another run.
       await this.options.lock.hold();
       // Acquiring the lock can take a minute, in which the node may have joined.
       if (remedy === "reboot" && !(await this.remedy(node, membership, tools, noWait))) continue;
@@ -251,7 +255,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     return membership;
   }
 
-  /** Returns whether a node is bare metal that an earlier run has configured. The provider installs all others. */
+  /**
+   * Returns whether a node is bare metal whose configuration is already in the state. Pulumi's Talos provider installs
+   * new bare metal itself.
+   */
   private isRecordedMetal({ name, macAddresses }: GateNode): boolean {
     return macAddresses !== undefined && !this.options.created.configurations.has(name);
   }
@@ -315,7 +322,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const reasons = await tryUntil(async () => {
       found = await readMembership(cluster.nodes, tools);
     }, answerSeconds);
-    // `pulumi destroy` also runs the program for a cluster that was never bootstrapped.
+    // A new cluster has nothing to restore. `pulumi destroy` also runs the program for one that was never bootstrapped.
     if (found || cluster.isNew) return found;
     const lost = await this.findLost(
       cluster.nodes.filter(({ name }) => lostMachine(name, created)),
@@ -333,9 +340,11 @@ export class Rejoin extends Operation<RejoinOptions> {
       );
     }
     await this.options.beforeRepair(lost.map(({ node }) => node.name));
-    // The quorum is lost too. A snapshot can only be restored on configured control planes.
+    // etcd has lost its quorum too. Configure the machines anyway, because a snapshot can only be restored on
+    // configured control plane nodes.
     await this.configureLost(lost, tools);
-    // The engine can mask a name or a command that contains a secret, so only this part identifies the failure.
+    // The CLI recognizes this failure by this part alone, because Pulumi can mask a name or a command that contains a
+    // secret.
     const loss = failureMessage("lost-etcd", "has lost its data: no control plane has a working etcd member");
     throw new RunError(
       `cluster ${cluster.name} ${loss}; the control plane nodes have their ` +
@@ -357,20 +366,22 @@ export class Rejoin extends Operation<RejoinOptions> {
 
   private async configureLost(lost: Absence[], tools: Tools): Promise<void> {
     const { cluster, created } = this.options;
-    // New nodes wait for their resource: without it in the state, nothing would remove them from the cluster again.
+    // Skip new nodes, which wait for their Pulumi resource. Without it in the state, nothing would remove them from the
+    // cluster again.
     const isRecorded = ({ name }: GateNode) => !created.configurations.has(name);
     for (const { node, remedy } of lost) if (remedy === "configure" && isRecorded(node)) await this.apply(node, tools);
-    // After a restore, Kubernetes reports lost workers as ready for a minute, so the next `up` would skip them.
+    // Configure lost workers now. After a restore, Kubernetes reports them as ready for a minute, so the next `up`
+    // would skip them.
     for (const node of cluster.nodes.filter((node) => node.role === "worker" && isRecorded(node))) {
       if ((await stageOf(node, tools.talosctl, 0)) === "maintenance") await this.apply(node, tools);
     }
   }
 
-  /** Returns the VM of a node that runs no system. The machines that this run creates have their boot image. */
+  /** Returns a node's VM if it runs no operating system. Skips new machines, which already have their boot image. */
   private async idleVm(node: GateNode, { talosctl }: Tools, seconds: number) {
     const { bootImages, created } = this.options;
     if (created.machines.has(node.name) || created.configurations.has(node.name)) return undefined;
-    // In maintenance mode, Talos can be idle too.
+    // Skip a node whose Talos answers, because a VM in maintenance mode can look idle too.
     if (await stageOf(node, talosctl, 0)) return undefined;
     return bootImages.findIdle(node.name, seconds);
   }
@@ -392,7 +403,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     throw failure("it does not answer after a restart with the boot image");
   }
 
-  /** If a control plane has no data, waits for the others, which an earlier run can have left in their installation. */
+  /** If a control plane node has no data, waits for the others, which can still be installing after an earlier run. */
   private async waitForInstalled(tools: Tools): Promise<void> {
     let hasLoss = false;
     await waitUntil(
@@ -407,7 +418,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     );
   }
 
-  /** Returns the control planes without data of etcd, if one of them has no configuration or none has data. */
+  /**
+   * Returns the control plane nodes without etcd data. Empty unless all of them lack data, or at least one has no
+   * configuration.
+   */
   private async lostControlPlanes(tools: Tools): Promise<Absence[]> {
     const { cluster, created } = this.options;
     const controlPlanes = controlPlanesOf(cluster.nodes);

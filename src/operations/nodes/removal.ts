@@ -33,7 +33,7 @@ import {
 import { successorOf, waitForMembership } from "./leaving/membership.ts";
 import { deleteFromKubernetes, drainLeaving, resetMachine } from "./leaving/steps.ts";
 
-/** The cluster contains only planned nodes. */
+/** `cluster` only has the planned nodes, so it lacks the nodes that are removed. */
 export interface RemovalOptions extends Omit<OperationOptions, "machineConfiguration">, DataOptions {
   /** Nodes that this run adds. @default none */
   joining?: readonly string[];
@@ -57,7 +57,8 @@ export class Removal extends Operation<RemovalOptions> {
   private previewed?: Promise<Observation<VolumeCopies>>;
 
   /**
-   * Runs before the machine of a node is deleted. Planned nodes are only deleted with their cluster.
+   * Runs before the machine of a node is deleted. Does nothing for a planned node, which is only deleted with its whole
+   * cluster.
    * @throws Error if the cluster does not tolerate the removal; the node still exists then
    */
   async leave(node: LeavingNode): Promise<void> {
@@ -85,7 +86,8 @@ export class Removal extends Operation<RemovalOptions> {
     const { name, keepsRunning, isReplaced = false } = node;
     const membership = await waitForMembership(node, this.options, tools.talosctl);
     if (!membership) {
-      // Workers still have their volumes after all control planes were lost.
+      // There is no cluster to leave. Still check for data loss, because workers keep their volumes after all control
+      // plane nodes were lost.
       if (this.options.cluster.isNew === false) await this.refuseLoss(node, tools);
       return;
     }

@@ -1,6 +1,7 @@
 /**
- * Renames a running bare-metal control plane. For the engine it is a new node, whose configuration would not pass the gate.
- * The machine gets its new name with a reboot, so that the kubelet and etcd change together.
+ * Renames a running bare-metal control plane node. Pulumi sees a new node, and would apply its configuration without a
+ * drain or a health check. Instead, the machine gets its new name with a drain and a reboot, so that the kubelet and
+ * etcd change together.
  */
 
 import type { PlannedChange } from "../../model/effects.ts";
@@ -29,10 +30,11 @@ export class Renaming extends Operation<RenamingOptions> {
   async describe(): Promise<PlannedChange | undefined> {
     const found = await this.tools.use((tools) => this.inspect(tools, { isPreview: true })).catch(messageOf);
     const what = `name ${this.options.former} -> ${this.options.node.name}`;
-    // Previews often run without access to the nodes.
+    // A failed check is no refusal, because previews often run without access to the nodes.
     if (typeof found === "string") return { what, impact: "reboot", detail: `; not checked, because ${found}` };
     if (!found?.problem) return found && { what, impact: "reboot" };
-    // The refusal can be provisional, because `up` waits until the old kubelet stops reporting.
+    // An empty `next` means that an empty machine takes the former node's place. That refusal is provisional, because
+    // `up` waits until the old kubelet stops reporting.
     const refusal = {
       error: this.notRenamed(found.problem),
       ...(found.next === "" && { isProvisional: true as const }),

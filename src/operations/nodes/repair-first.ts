@@ -26,7 +26,7 @@ interface Repair {
 }
 
 interface RepairOptions extends NodeChangesOptions {
-  /** Nodes that Pulumi's flags leave out. @default none */
+  /** Nodes that `--target` or `--exclude` leaves out. @default none */
   spared?: ReadonlySet<string>;
 }
 
@@ -35,12 +35,12 @@ export class RepairFirst extends Operation<RepairOptions> {
 
   /**
    * Runs once, before the first node gets another configuration.
-   * @param first the node with which the engine begins
+   * @param first the node with which Pulumi begins
    * @throws Error if a new configuration does not repair its node
    */
   run(first: string): Promise<void> {
     const { cluster } = this.options;
-    // A new endpoint must reach the control planes first.
+    // Keep the usual order if the endpoint changes, because it must reach the control plane nodes first.
     if (cluster.isNew || cluster.hasNewEndpoint) return Promise.resolve();
     this.started ??= this.tools.use((tools) => this.repairAll(first, tools));
     return this.started;
@@ -49,7 +49,7 @@ export class RepairFirst extends Operation<RepairOptions> {
   private async repairAll(first: string, tools: Tools): Promise<void> {
     const { cluster, requireReady } = this.options;
     const broken = await observe(() => findBroken(cluster.nodes, tools));
-    // Without Kubernetes, any node can be waiting for time synchronization.
+    // If Kubernetes does not answer, check all nodes, because any of them can be waiting for time synchronization.
     const candidates = broken.isKnown ? broken.value : cluster.nodes;
     const repairs = (await Promise.all(candidates.map((node) => this.repairOf(node, tools)))).flat();
     const left: Repair[] = [];
@@ -62,7 +62,10 @@ export class RepairFirst extends Operation<RepairOptions> {
     for (const repair of due) await this.repair(repair, changes, tools);
   }
 
-  /** Returns nothing for a node that does not answer, has no change, or whose change the engine must handle or refuse. */
+  /**
+   * Returns the change that may repair a node. Empty if the node does not answer, has no change, gets a new address, or
+   * must be refused. The node's own hook handles those cases.
+   */
   private async repairOf(node: GateNode, tools: Tools): Promise<Repair[]> {
     if (this.options.spared?.has(node.name)) return [];
     const { talosctl } = tools;

@@ -1,6 +1,7 @@
 /**
- * Limits repairs of nodes to updates. The program also runs for `destroy --run-program` and `refresh --run-program`, and
- * cannot always read its command line. But only an update calls the hooks before a creation or an update.
+ * Ensures that nodes are only repaired in `pulumi up`. The program also runs for `destroy --run-program` and
+ * `refresh --run-program`, and cannot always read its command line. But only an update calls `beforeCreate` and
+ * `beforeUpdate` hooks, so such a call proves that the run is an update.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`refreshMode`, `destroyMode`).
  */
 
@@ -18,7 +19,8 @@ export class NoUpdate extends Error {}
 class SparedNode extends NoUpdate {}
 
 /**
- * Returns the deployed nodes that a run must leave alone: one of their resources can be excluded, or none is a target.
+ * Returns the deployed nodes that a run must leave alone: `--exclude` can match one of their resources, or `--target`
+ * matches none.
  * @param urns of all resources in the state
  */
 export function sparedNodes(selection: Selection, urns: readonly string[]): Set<string> {
@@ -36,7 +38,7 @@ export function sparedNodes(selection: Selection, urns: readonly string[]): Set<
  * resource only exists in clusters that have needed a repair.
  */
 export class Repairs {
-  /** Nodes that Pulumi's flags leave out. */
+  /** Nodes that `--target` or `--exclude` leaves out. */
   readonly spared: ReadonlySet<string>;
   private readonly warn = hookLog("warn");
   private readonly time = Promise.withResolvers<string>();
@@ -92,7 +94,9 @@ export class Repairs {
   }
 
   /**
-   * @param nodes that the repair changes. @default it can change any
+   * Must be called before a repair. Unless a hook has already run, changes the marker resource to find out whether this
+   * is an update.
+   * @param nodes that the repair changes. @default it can change any node
    * @throws NoUpdate in a destroy, a refresh, and an update that leaves out one of these nodes or targets other resources
    */
   async requireUpdate(nodes: readonly string[] = [...this.spared]): Promise<void> {

@@ -75,7 +75,7 @@ export interface PlannedRepairs {
   pending?: string[];
 }
 
-/** The work after the last node has changed. It finishes what the engine cannot see, such as an interrupted reboot. */
+/** The work after the last node has changed. It finishes what Pulumi cannot see, such as an interrupted reboot. */
 export class RolloutEnd {
   private readonly args: RolloutEndArgs;
 
@@ -86,7 +86,7 @@ export class RolloutEnd {
   /** A preview changes nothing, and returns the nodes that `up` would repair. */
   async run(operations: EndOperations): Promise<PlannedRepairs> {
     if (this.args.awaitsEtcd) return operations.rejoin.prepareRestore().then(() => ({}));
-    // New nodes cannot be absent.
+    // If all nodes are new, there is nothing to repair, and only their installation is left.
     if (operations.options.cluster.nodes.every((node) => operations.created.configurations.has(node.name))) {
       if (!this.args.isBootstrapping) return {};
       const isNew = this.newlyConfigured(operations);
@@ -97,7 +97,8 @@ export class RolloutEnd {
       return {};
     }
     if (this.args.isPreview) {
-      // The other repairs need all nodes.
+      // If `--target` or `--exclude` leaves out nodes, only report absent nodes, because the other repairs need all
+      // nodes.
       if (this.args.repairs.spared.size > 0) return { absent: await this.describeAbsent(operations) };
       const nodesOf = async (...steps: Promise<string[]>[]) => [...new Set((await Promise.all(steps)).flat())];
       const [absent, pending] = await Promise.all([
@@ -129,7 +130,10 @@ export class RolloutEnd {
     return {};
   }
 
-  /** Returns whether this run has applied a node's first configuration. One that `up --target` skips has no ID. */
+  /**
+   * Returns a test for whether this run has applied a node's first configuration. It goes by the resource's ID, which
+   * stays unknown if `up --target` skips the resource.
+   */
   private newlyConfigured({ created }: EndOperations): (node: string) => boolean {
     const configured = new Set<string>();
     for (const node of created.configurations) {
@@ -145,8 +149,8 @@ export class RolloutEnd {
   }
 
   /**
-   * Warns about removed nodes that the state lacks, because the response to their first configuration was lost. The
-   * engine cannot remove them.
+   * Warns about nodes that have left the stack file but were never in the state, because the response to their first
+   * configuration was lost. Pulumi cannot remove them.
    */
   private reportForgotten({ rejoin, options: { log } }: EndOperations): void {
     const { facts, deployed } = this.args;
@@ -184,7 +188,9 @@ export class RolloutEnd {
     return ready;
   }
 
-  /** Reports and returns the nodes that become offline in Kubernetes, or return. */
+  /**
+   * Reports and returns the nodes that `up` marks as offline in Kubernetes, and those that return from being offline.
+   */
   private describeOffline({ readmission, rejoin, options: { cluster, log } }: EndOperations): string[] {
     const [leaving, returning] = [dueNodes(cluster, rejoin.seen), readmission.find(rejoin.seen)];
     for (const { name } of leaving) log(`${name} is offline: \`up\` cordons it, and leaves its machine unchanged`);
@@ -195,7 +201,7 @@ export class RolloutEnd {
     return [...leaving, ...returning].map(({ name }) => name);
   }
 
-  /** Reports and returns the nodes that are absent, or behind the release. */
+  /** Reports and returns the nodes that are outside the cluster, or run older versions than planned. */
   private async describeNodes(operations: EndOperations): Promise<string[]> {
     const { catchUp, rejoin, describeDrains } = operations;
     const absent = await this.describeAbsent(operations);
@@ -236,7 +242,7 @@ export class RolloutEnd {
     const [rule, members] = [new ApartRule(this.args.proxmox.of(haHost(nodes)), name), keptApart(nodes)];
     if (members.length === 0) return [];
     const isSuspended = await observe(() => rule.isSuspended());
-    // The repairs of nodes follow, and must not depend on this request.
+    // A failure only causes a warning, because the repairs of nodes follow and must not depend on this request.
     if (!isSuspended.isKnown)
       options.log(
         `cannot check that the rule that keeps the control plane nodes on different hosts is enabled: ${isSuspended.reason}`,
@@ -252,7 +258,10 @@ export class RolloutEnd {
     return members.map((node) => node.name);
   }
 
-  /** Removes the mark of `shutdown` from running VMs, and returns their nodes. A preview only reports them. */
+  /**
+   * Removes the tag that `shutdown` has left on VMs that run again, and returns their nodes. A preview only reports
+   * them.
+   */
   private async removeOldMarks({ options }: EndOperations): Promise<string[]> {
     const { deployed, isPreview, repairs, lock, proxmox } = this.args;
     const vms = vmsWithOldMarks(deployed.nodes);
@@ -261,10 +270,10 @@ export class RolloutEnd {
       options.log(`${describeOldMarks(vms)}: \`up\` removes it`);
     } else {
       await repairs.requireUpdate();
-      // A `shutdown` has the lock while it marks the running VMs.
+      // Take the lock, so that no tag is removed that a `shutdown` in progress has just set.
       await lock.hold();
       const control = new VmControl(proxmox);
-      // Proxmox VE refuses the change during a backup, but the node works.
+      // Only warn about a failure: Proxmox VE refuses the change during a backup, but the node works.
       const warn = (node: string, error: unknown) =>
         options.log(`cannot remove the tag of \`shutdown\` from ${node}: ${messageOf(error)}; run \`up\` again`);
       await Promise.all(vms.map((vm) => control.markShutdown(vm, false).catch((error) => warn(vm.node, error))));
@@ -292,7 +301,7 @@ export class RolloutEnd {
     await bootImages.eject(vms);
   }
 
-  /** Reports the drives that `up` empties, and returns their nodes. */
+  /** Reports the VMs from whose CD drives `up` ejects the boot image, and returns their nodes. */
   private async describeDrives({ bootImages, options }: EndOperations): Promise<string[]> {
     const vms = await whileAnswering(async () => bootImages.findNeedless());
     const names = vms?.map(({ node }) => node) ?? [];

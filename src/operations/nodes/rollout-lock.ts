@@ -1,8 +1,8 @@
 import { ClusterLock } from "../guards/cluster-lock.ts";
 
 /**
- * The cluster's lock during an `up`. It is kept between the hooks of a rollout. The program is not told when the engine
- * ends, so each step after the rollout, or after a failure, releases it.
+ * The cluster's lock during an `up`. It is kept between the hooks of a rollout. Pulumi does not tell the program when
+ * the update ends, so each step after the rollout, or after a failure, releases the lock.
  */
 export class RolloutLock extends ClusterLock {
   private steps = 0;

@@ -34,8 +34,8 @@ export function rolloutWaves(nodes: NodePlan[], workersAtOnce?: number): NodePla
 }
 
 /**
- * Returns the nodes that must be healthy before a worker can change, by its name: those of the previous wave, or all
- * control planes. New workers do not wait, because the cluster does not use them yet.
+ * Maps each worker to the nodes that must be healthy before it can change: the previous wave, or all control plane
+ * nodes. New workers do not wait, because the cluster does not use them yet.
  */
 export function rolloutPredecessors(waves: NodePlan[][], deployed: Deployed): Map<string, string[]> {
   const predecessors = new Map<string, string[]>();
@@ -49,8 +49,8 @@ export function rolloutPredecessors(waves: NodePlan[][], deployed: Deployed): Ma
 }
 
 /**
- * Returns the control plane that must be healthy before another one can change, by its name; nothing for a new cluster.
- * A control plane that joins others also waits, because it changes the etcd quorum.
+ * Maps each control plane node to the one that must be healthy before it can change. Empty for a new cluster. A node
+ * that joins a running cluster also waits, because it changes the etcd quorum.
  * @param holder of the VIP, which changes after all other running control planes. @default unknown
  */
 export function controlPlanePredecessors(

@@ -11,7 +11,10 @@ import type { Created } from "../health/absence.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import type { ExpectedSystem } from "../observed/running-differences.ts";
 
-/** Returns nodes whose machine or configuration is not in the state yet, and those with an emptied or another machine. */
+/**
+ * Returns the nodes whose machine or configuration this run creates, because the state lacks it. A machine also counts
+ * if its system disk was emptied, or if bare metal has another MAC address than in the state.
+ */
 export function createdIn({ facts, deployed }: Pick<MachineContext, "facts"> & { deployed: Deployed }): Created {
   const nodesWith = (isCreated: (node: NodePlan, state: DeployedNode | undefined) => unknown) =>
     new Set(
@@ -32,7 +35,7 @@ export function runningCluster(facts: MachineContext["facts"], talosconfig: pulu
   return { name: facts.name, talos: facts.release.talos, ...lists, talosconfig: () => whenKnown(talosconfig) };
 }
 
-/** Adds the system that each node must run, so that the Talos on a reused machine can be compared with it. */
+/** Adds the Talos image that each node must run, so that the Talos on a reused machine can be compared with it. */
 export function withSystems<Cluster extends Pick<RunningCluster, "nodes">>(
   cluster: Cluster,
   facts: MachineContext["facts"],

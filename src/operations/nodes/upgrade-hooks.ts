@@ -1,6 +1,7 @@
 /**
- * The hooks of a cluster's upgrade resource, which run the upgrade right before the first node that needs it. If the
- * resource has no change, for example after an interruption, the hook of that node runs it instead.
+ * The hooks of the Pulumi resource that stands for a cluster's upgrade. They run the upgrade right before the first
+ * node that needs it. If the resource has no change, for example after an interruption, the hook of that node runs the
+ * upgrade instead.
  */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
@@ -25,13 +26,15 @@ import { partialUpgradeProblem, selectedParts, type UpgradeParts } from "../upgr
 interface UpgradeHooksArgs {
   facts: ClusterFacts;
   deployed: Deployed;
-  /** @default none */
+  /** Nodes that run the Talos version of another Orrery release before the rest of the cluster. @default none */
   canaries?: Canaries;
   systems: PlannedSystems;
   configurations: ReadonlyMap<string, pulumi.Output<string>>;
   /** Whether this is a preview of the Orrery CLI, whose `up` always has all resources. @default false */
   correctsState?: boolean;
-  /** Returns whether the engine has upgraded a Cilium that must precede the nodes. @default none must */
+  /**
+   * Returns whether Pulumi has upgraded Cilium, if that must happen before the nodes. @default Cilium need not go first
+   */
   hasCilium?: () => Promise<boolean>;
   resourceOf: (node: string) => pulumi.Resource | undefined;
   /** Runs the checks that precede a change of this node, and then the upgrade. */
@@ -47,7 +50,10 @@ export class UpgradeHooks {
   private readonly component: pulumi.Resource;
   private readonly cluster: string;
   private readonly stored?: UpgradeInputs;
-  /** Deployed nodes that get a configuration with other versions. Only these start an upgrade: a rollback can be deliberate. */
+  /**
+   * Deployed nodes that get a configuration with other versions. Only these start an upgrade. A node that merely runs
+   * an older version does not, because its rollback can be deliberate.
+   */
   private readonly due: Promise<string[]>;
   /** Names of the resources that the engine has planned or begun to change. */
   private readonly reached = new Set<string>();
@@ -75,7 +81,7 @@ export class UpgradeHooks {
       outdated.length > 0 ? undefined : this.stored,
     );
     this.due = this.withNewConfiguration(outdated);
-    // The kubelet of a new node must not be newer than the API server.
+    // New nodes wait for a Kubernetes upgrade too, because their kubelet must not be newer than the API server.
     const hasOtherKubernetes = (deployed.release ?? facts.release).kubernetes !== facts.release.kubernetes;
     this.waiting = this.due.then((due) =>
       names.filter((node) => due.includes(node) || (hasOtherKubernetes && isNew(node))),
@@ -99,10 +105,12 @@ export class UpgradeHooks {
     const run = async (): Promise<void> => {
       const node = await first;
       enforce(await this.verdictOnSelection());
-      // The resource depends on that Cilium, so the engine has upgraded or skipped it by now.
+      // If Cilium must go first, this resource depends on it, so Pulumi has upgraded or skipped it by now. Refuse the
+      // upgrade if it was skipped.
       if (node !== undefined && (await this.args.hasCilium?.()) === false)
         enforce(this.verdictOn({ isStarted: true, skipped: [`${this.cluster}-cilium`] }));
-      // During a maintenance, the hooks of the node decide whether it can change.
+      // With an obstacle, such as a host in maintenance, don't start here. The node's own hooks decide whether it can
+      // change.
       if (node !== undefined && !this.args.systems.obstacle) await this.args.upgradeBefore(node);
     };
     const start = (): Promise<void> => {
@@ -125,7 +133,10 @@ export class UpgradeHooks {
     this.reached.add(node);
   }
 
-  /** Must be called before the hook of a node changes it. With `--continue-on-error`, the engine gets there after a failure. */
+  /**
+   * Throws if the upgrade has failed. Must be called before a node's hook changes the node, because with
+   * `--continue-on-error`, Pulumi still calls that hook after the failure.
+   */
   async requireNoFailure(): Promise<void> {
     await this.running;
   }
@@ -191,7 +202,7 @@ export class UpgradeHooks {
   private async withNewConfiguration(nodes: string[]): Promise<string[]> {
     const { configurations, deployed } = this.args;
     const changed = nodes.map(async (node) => {
-      // The resource of the node reports why its configuration has failed.
+      // Treat a failed configuration as unchanged. The node's own resource reports the error.
       const text = await observe(() => knownValue(configurations.get(node) ?? pulumi.output("")));
       return text.isKnown && text.value && sha256(text.value) !== deployed.nodes.get(node)?.configurationHash
         ? [node]

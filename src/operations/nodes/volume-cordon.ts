@@ -14,10 +14,13 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
   private readonly checked = new Set<string>();
   private readonly cordoned = new Set<string>();
 
-  /** Checks a node that has just joined or was installed again, once in a run. A user's cordon stays the user's. */
+  /**
+   * Cordons a node that has just joined or was reinstalled, if its user volumes are not ready. Checks each node once in
+   * a run, and leaves a node alone that is already cordoned.
+   */
   async check({ name, cordoned }: KubernetesNode, { talosctl, kubectl }: Tools): Promise<void> {
     const { cluster, machineConfiguration } = this.options;
-    // A new cluster has no pods, and its add-ons wait for their volumes.
+    // A new cluster needs no cordon: it has no pods, and its add-ons wait for their volumes.
     if (cluster.isNew || cordoned || this.checked.has(name)) return;
     const hasVolumes = /kind: "?(User|Existing)VolumeConfig/.test(await machineConfiguration(name));
     if (hasVolumes && (await volumeCausesOf(nodeOf(cluster, name), talosctl)).length > 0) {
@@ -49,7 +52,10 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
   }
 }
 
-/** Returns whether `up` may have a cordon to end. @param kubeconfig path of the file */
+/**
+ * Returns whether a node is cordoned for its volumes; also true if that is unknown.
+ * @param kubeconfig path of the file
+ */
 export async function hasVolumeCordon(kubeconfig: KubeconfigPath): Promise<boolean> {
   const nodes = await observe(() => new KubernetesNodes(quickKubectl(kubeconfig)).nodes());
   return !nodes.isKnown || nodes.value.some(({ awaitsVolumes }) => awaitsVolumes);

@@ -30,7 +30,8 @@ export class Arrival extends Operation<ArrivalOptions> {
       const installations = new Installations(this.options, tools);
       // Until there is a cluster, a worker with a configuration has no certificate for its API, and cannot be followed.
       const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
-      // The provider can be about to send a changed configuration to a `maintenanceAddress`, which the machine would leave.
+      // Skip workers with a `maintenanceAddress`. Pulumi can be about to send a changed configuration to that address,
+      // which the machine would leave if it were configured here.
       const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
       // This only saves time: `afterBootstrap` follows these workers again, and reports their failures.
       await Promise.all(staying.map((node) => bestEffort(installations.follow({ node }))));
@@ -38,7 +39,7 @@ export class Arrival extends Operation<ArrivalOptions> {
       await Promise.all(controlPlanes.map((node) => this.options.firstBoots?.requireIfCreated(node)));
       const unready = async (): Promise<Awaited[]> => {
         const states = await Promise.all(controlPlanes.map((node) => etcdState(tools.talosctl, node)));
-        // A bootstrap whose run was interrupted needs no answer from the others.
+        // If an interrupted run has already bootstrapped etcd, silent nodes are only awaited while they install Talos.
         const exists = states.some(({ state }) => state === "has-cluster");
         this.isEmpty = states.every(({ state }) => state === "empty");
         return states.flatMap(({ node, state, reason }): Awaited[] =>
@@ -58,7 +59,10 @@ export class Arrival extends Operation<ArrivalOptions> {
     });
   }
 
-  /** Gives the workers that have just joined their planned system, if this run has bootstrapped an empty cluster. */
+  /**
+   * Upgrades new workers that have joined with the Talos that was already on their disks. Only does so if this run has
+   * bootstrapped an empty cluster, which has no workloads to drain.
+   */
   async reinstallWorkers(isNew: (node: string) => boolean): Promise<void> {
     const workers = this.options.cluster.nodes.filter(({ name, role }) => role === "worker" && isNew(name));
     if (this.isEmpty && workers.some(canBeReused))
@@ -78,7 +82,8 @@ export class Arrival extends Operation<ArrivalOptions> {
       const earlier = absent.filter(({ name }) => !created.configurations.has(name));
       const found = await Promise.all(earlier.map((node) => findMachine(node, tools)));
       const stageOf = (node: GateNode) => found[earlier.indexOf(node)]?.status.stage;
-      // In an older cluster, a machine that does not answer can be off, and one that is running has left it.
+      // In an existing cluster, only wait for machines that are on their way. A silent machine can be off, and a
+      // running machine has left the cluster.
       const unfinished = earlier.filter((node) => cluster.isNew || (stageOf(node) ?? "running") !== "running");
       for (const { name, address } of earlier.filter((node) => !unfinished.includes(node) && !stageOf(node))) {
         log(`${name} has not joined cluster ${cluster.name}, and does not answer at ${address}: check its console`);
@@ -88,10 +93,11 @@ export class Arrival extends Operation<ArrivalOptions> {
       if (awaited.length === 0) return;
       const unjoined = async (): Promise<Awaited[]> => {
         const seen = await (await tools.kubectl()).nodes();
-        // A node becomes ready soon after it has joined, so it cannot wait for the others.
+        // Check each node's volumes as soon as it has joined, because it becomes ready for pods before the others
+        // arrive.
         for (const node of seen.filter(({ name }) => awaited.some((each) => each.name === name)))
           await this.options.volumeCordon?.check(node, tools);
-        // Talos reports the stage `running` before the kubelet has a certificate.
+        // Only Kubernetes shows that a node has joined. Talos reports `running` before the kubelet has a certificate.
         const unknown = awaited.filter(({ name }) => !seen.some((node) => node.name === name));
         return unknown.map((node) => ({ node, reason: "it has not joined yet" }));
       };

@@ -9,7 +9,7 @@ export interface PendingConfiguration {
   reason: string;
 }
 
-/** Applies configurations that the engine does not, one node at a time and with the same checks. */
+/** Applies machine configurations outside of Pulumi, one node at a time, with the usual health checks and drains. */
 export async function applyThroughGate(
   pending: readonly PendingConfiguration[],
   options: OperationOptions,

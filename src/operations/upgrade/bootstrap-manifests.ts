@@ -1,6 +1,7 @@
 /**
- * Talos itself only creates the objects of its manifests, but `talosctl upgrade-k8s` overwrites them with the manifests
- * that a control plane has at that time. The control planes therefore get the planned ones first.
+ * Gives the control plane nodes their planned bootstrap manifests before a Kubernetes upgrade. Talos itself only
+ * creates the objects of its manifests, but `talosctl upgrade-k8s` overwrites them with the manifests that a control
+ * plane node has at that time.
  * Source: github.com/siderolabs/talos, v1.11.6 to 1.14: pkg/cluster/kubernetes/talos_managed.go (`getManifests`), and
  * internal/app/machined/pkg/controllers/k8s: control_plane.go, extra_manifest.go, manifest_apply.go.
  */
@@ -42,7 +43,10 @@ function manifestsIn(configuration: string): (Place & { name: string })[] {
   });
 }
 
-/** Names the manifests of a configuration. @param record returns the values that can be printed */
+/**
+ * Names the manifests of a configuration, and hides names that can be secret.
+ * @param record returns the digests of the values that can be printed: see `public-values.ts`
+ */
 export function printableManifests(configuration: string, record: () => string): string[] {
   const manifests = manifestsIn(configuration);
   const known = manifests.length > 0 ? record() : "";
@@ -55,11 +59,12 @@ export function printableManifests(configuration: string, record: () => string):
 export function withPlannedManifests(running: string, next: string): string | undefined {
   const [before, after] = [parseDocuments(running), parseDocuments(next)];
   const isNetwork = ({ kind }: Plain) => kind === "KubeNetworkConfig";
-  // The network must change its form as a whole. Talos rejects both together, and older keys without `cni` mean Flannel.
+  // If the network settings move between `cluster.network` and a KubeNetworkConfig, they must move as a whole. Talos
+  // rejects both together, and a `cluster.network` without `cni` means Flannel.
   const changesForm = before.some(isNetwork) !== after.some(isNetwork);
   const isManifest = (each: Plain) => kinds.includes(String(each.kind)) || (changesForm && isNetwork(each));
   const [oldProxy, newProxy] = [before, after].map((each) => componentOf(each, "KubeProxyConfig", "proxy"));
-  // `upgrade-k8s` changes this version after that of the API servers.
+  // Keep kube-proxy's version, because `upgrade-k8s` changes it after that of the API servers.
   if (oldProxy?.image && newProxy?.image) newProxy.image = oldProxy.image;
   const settingsOf = (documents: Plain[]) => [
     olderKeys.map((key) => settingAt(mainOf(documents), key)),
@@ -71,7 +76,10 @@ export function withPlannedManifests(running: string, next: string): string | un
   return configurationText([...before.filter((each) => !isManifest(each)), ...after.filter(isManifest)]);
 }
 
-/** Includes the sizes of the nodes' pod ranges, which are flags of the controller manager in that form. */
+/**
+ * Copies `cluster.network`, and the controller manager's flags for the size of each node's pod range, which belong to
+ * it.
+ */
 function copyOlderNetwork(from: Plain[], to: Plain[]): void {
   copy("cluster.network", mainOf(from), mainOf(to));
   const managerOf = (each: Plain[]) => componentOf(each, "KubeControllerManagerConfig", "controllerManager") ?? {};
@@ -88,7 +96,7 @@ function mainOf(documents: Plain[]): Plain {
   return documents.find(({ kind }) => kind === undefined) ?? {};
 }
 
-/** Returns the settings of a component in the form that it has. */
+/** Returns the settings of a component from its own document, or else from its older key in `cluster`. */
 function componentOf(documents: Plain[], kind: string, olderKey: string): Plain | undefined {
   const older = settingAt(mainOf(documents), ["cluster", olderKey]) as Plain | undefined;
   return documents.find((each) => each.kind === kind) ?? older;
@@ -115,11 +123,14 @@ export async function supplyManifests(
   }
 }
 
-/** Talos only drops former manifests when it has downloaded and parsed all current ones. */
+/**
+ * Returns a reason to wait while a node still has a removed manifest. Talos only drops it when it has downloaded and
+ * parsed all current manifests.
+ */
 async function formerManifestReasons(node: GateNode, next: string, talosctl: Talosctl): Promise<string[]> {
   const { stdout } = await talosctl.call(node, ["get", "manifests", "-o", "json"]);
   const planned = manifestsIn(next).map(({ name }) => name);
-  // An ID begins with a priority.
+  // An ID is the manifest's name after a numeric priority.
   const hasFormer = parseResources<"manifests">(stdout).some(
     ({ metadata: { owner, id } }) =>
       owner === "k8s.ExtraManifestController" && !planned.includes(id.replace(/^\d+-/, "")),

@@ -18,7 +18,10 @@ export function repairsIn({ waves }: Survey, broken: GateNode[]): UpgradeNode[] 
     .filter(({ node, running, next }) => broken.includes(node) && minorOf(running.talos) === minorOf(next.talos));
 }
 
-/** The gate admits the only control plane while its API server is down, but another minor version is not a repair. */
+/**
+ * Refuses an upgrade to another minor version of Talos while the only API server is down. The health check before a
+ * node's change would allow it as a repair, but only a patch version counts as one.
+ */
 export function requireSameMinor(found: Survey, withoutApi: GateNode[]): void {
   const due = found.waves.flat().find(({ node }) => withoutApi.includes(node));
   if (!due || repairsIn(found, withoutApi).length > 0) return;
@@ -33,7 +36,9 @@ export function withRepairsFirst(waves: UpgradeNode[][], repairs: UpgradeNode[])
   return [...repairs.map((node) => [node]), ...others.filter((wave) => wave.length > 0)];
 }
 
-/** Returns the control plane if it needs another patch release of Kubernetes. */
+/**
+ * Returns the control plane node whose API server is down, if the upgrade gives it another Kubernetes patch version.
+ */
 export function kubernetesRepairIn({ nodes, to }: Survey, withoutApi: GateNode[]): GateNode | undefined {
   const { node, running } = nodes.find((each) => withoutApi.includes(each.node)) ?? {};
   const isPatch =

@@ -1,7 +1,8 @@
 /**
- * Upgrades nodes that have fallen behind their cluster, such as a VM that was rolled back to a snapshot. The engine sees
- * no change in them. A rollback can be deliberate, so the user must request the upgrade. Other nodes are only reported.
- * A machine that has just joined with the Talos that was on its disk needs no request, and can also go back.
+ * Upgrades nodes that have fallen behind their cluster, such as a VM that was rolled back to a snapshot. Pulumi sees no
+ * change in them. A rollback can be deliberate, so the user must request the upgrade, and without a request such nodes
+ * are only reported. A machine that has just joined with the Talos that was on its disk needs no request, and can also
+ * be downgraded. A node's "system" is its Talos image and its Kubernetes version.
  */
 
 import { RunError } from "@pulumi/pulumi";
@@ -22,7 +23,10 @@ import { isOneUpgrade } from "./upgrade-order.ts";
 export interface PlannedSystems {
   /** By node name. `isDeployed` means that the state has the same system, so that no resource starts an upgrade. */
   nodes: ReadonlyMap<string, ExpectedSystem & { isDeployed: boolean }>;
-  /** Whether all nodes are queried and upgraded. Otherwise, those whose kubelet reports other versions are reported. */
+  /**
+   * Whether the run has `--refresh`, so that all nodes are queried and upgraded. Otherwise, nodes whose kubelet reports
+   * other versions are only reported.
+   */
   isRefreshed: boolean;
   /** Why no node can be upgraded now. @default they can */
   obstacle?: string;
@@ -52,7 +56,8 @@ const interrupted = {
 export class CatchUp extends Operation<CatchUpOptions> {
   /**
    * Whether {@link find} has seen an older Kubernetes on all control planes, so that the objects in etcd are old too.
-   * Otherwise `upgrade-k8s` would needlessly overwrite what other tools have changed in those of the bootstrap manifests.
+   * Only then does `upgrade-k8s` run, because it overwrites what other tools have changed in the objects of the
+   * bootstrap manifests.
    */
   private upgradesKubernetes = false;
   /** Nodes that {@link find} has seen with the system that was on their disks. */
@@ -106,7 +111,8 @@ export class CatchUp extends Operation<CatchUpOptions> {
         { node, text: difference.text, problem, skew: compareVersions(answer.value.kubernetes, expected.kubernetes) },
       ];
     });
-    // `upgrade-k8s` changes all nodes, and a kubelet must not be newer than an API server.
+    // A node that cannot be upgraded can hold back the Kubernetes upgrade of the others: `upgrade-k8s` changes all
+    // nodes, and a kubelet must not be newer than an API server.
     const other = found.find(({ node, problem, skew }) => problem && (node.role === "worker" ? skew > 0 : skew !== 0));
     const behind = found.flatMap(({ node, text, problem, skew }) => {
       const reason = problem ?? (other && skew !== 0 ? `it waits for ${other.node.name}` : undefined);
@@ -130,7 +136,8 @@ export class CatchUp extends Operation<CatchUpOptions> {
     const { lock, upgrade, machineConfiguration, report } = this.options;
     try {
       await lock.hold();
-      // After the upgrade, a kubelet no longer shows that its node has an old configuration.
+      // Annotate the nodes until they are done, so that the next run continues after an interruption. After the
+      // upgrade, a kubelet's version no longer shows that its node has an old configuration.
       await this.mark(nodes, true);
       await upgrade(nodes, { skipsKubernetes: !this.upgradesKubernetes, reused: this.reused });
       const reason = "applying its configuration again";
@@ -156,7 +163,8 @@ export class CatchUp extends Operation<CatchUpOptions> {
   ): Promise<{ seen: readonly KubernetesNode[]; joined: GateNode[] }> {
     const { cluster, isUnfinished } = this.options;
     const isNew = (node: GateNode) => canBeReused(node) && (node.keepsOtherSystem || isUnfinished?.(node));
-    // An empty `earlier` means that Kubernetes has not answered.
+    // An empty `earlier` means that Kubernetes has not answered. It is then only asked again for a machine known as
+    // reused.
     const asksAgain = cluster.nodes.some((node) => node.keepsOtherSystem || (earlier.length > 0 && isNew(node)));
     const seen = asksAgain ? await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()) : earlier;
     const listed = cluster.nodes.filter(({ name }) => seen.some((each) => each.name === name));
@@ -176,14 +184,17 @@ export class CatchUp extends Operation<CatchUpOptions> {
     const { nodes, isRefreshed, obstacle } = this.options.systems ?? {};
     const expected = nodes?.get(name);
     const { versions, ready, isCatchingUp } = seen.find((each) => each.name === name) ?? {};
-    // During a maintenance, nodes are off on purpose.
+    // During a maintenance, skip nodes that are not ready, because they are off on purpose.
     if (!expected?.isDeployed || !versions || (obstacle && !ready)) return false;
     return (
       isRefreshed || isCatchingUp || versions.talos !== expected.talos || versions.kubernetes !== expected.kubernetes
     );
   }
 
-  /** An interrupted upgrade was requested earlier, and a node that returns from `offline` must get the release. */
+  /**
+   * Returns whether a node's upgrade counts as requested: by `--refresh`, by an annotation, by an interrupted upgrade,
+   * or because the node returns from `offline`.
+   */
   private isRequested({ name }: GateNode, seen: readonly KubernetesNode[]): boolean {
     const { isCatchingUp, beforeOffline, pending } = seen.find((each) => each.name === name) ?? {};
     return Boolean(this.options.systems?.isRefreshed || isCatchingUp || beforeOffline || pending?.system);
@@ -205,7 +216,8 @@ export class CatchUp extends Operation<CatchUpOptions> {
     if (!isOneUpgrade(running, expected, wasOffline && node.role === "worker"))
       return `one upgrade cannot get there; upgrade it with talosctl, one minor version at a time, or ${replace}`;
     if (systems?.obstacle || isReused || this.isRequested(node, seen)) return systems?.obstacle;
-    // Pulumi does not tell a program about a refresh.
+    // Pulumi does not tell a program about a refresh. So if the user's own program defines the `Cluster` with
+    // arguments, the hint asks for an annotation instead of `--refresh`.
     const steps = hasArguments(stack)
       ? `\`${cli("kubectl", stack)} annotate node ${node.name} ${catchUpMark}=true\`, then \`${orrery(`up ${stack}`)}\``
       : `\`${orrery(`up ${stack} --refresh`)}\``;

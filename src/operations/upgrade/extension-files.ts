@@ -1,6 +1,6 @@
 /**
- * Files in `/etc` that services of extensions wait for from Talos 1.14 on. Talos 1.13 rejects their documents, even for
- * its next boot, so a node gets them while the new version boots.
+ * Gives upgraded nodes the files in `/etc` that extension services wait for from Talos 1.14 on. Talos 1.13 rejects the
+ * documents for these files, even for its next boot, so a node gets them while the new version boots.
  * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
  */
 

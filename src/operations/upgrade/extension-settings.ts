@@ -1,6 +1,7 @@
 /**
- * Settings that new extensions need at their first boot. A node gets its new configuration after the upgrade, but does not
- * finish that boot while a service waits for its configuration or kernel module.
+ * Picks the settings that new Talos extensions need at their first boot, so that they can be applied early. A node only
+ * gets its new configuration after the upgrade, but does not finish that boot while a service waits for its
+ * configuration or kernel module.
  */
 import { parseDocuments } from "../../talos/config/configuration-diff.ts";
 import { configurationText } from "../configuration/configuration-text.ts";

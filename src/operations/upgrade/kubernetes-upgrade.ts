@@ -45,7 +45,7 @@ export async function upgradeKubernetes(talosctl: Talosctl, upgrade: KubernetesU
   };
   await pRetry(upgradeOnce, {
     retries: attempts - 1,
-    // The library's own delay would bypass the lab's clock.
+    // Wait with `pause` below instead, because p-retry's own delay would bypass the simulated clock of the tests.
     minTimeout: 0,
     async shouldRetry({ error, attemptNumber }) {
       if (!isTransient(error, attemptNumber)) return false;
@@ -65,7 +65,7 @@ async function runOnce(talosctl: Talosctl, node: NodeAddress, version: string, o
   if (answer.code === 0) return;
   const removed = removedItems(answer.stderr);
   if (removed.length === 0) throw failure("talosctl upgrade-k8s", node, answer);
-  // The nodes get their new settings after the upgrade.
+  // The nodes only get their new settings after the upgrade, so removing a setting needs a separate `up` before it.
   throw new ToolError(
     `Kubernetes ${version} has removed ${removed.join(", ")}, which the cluster still uses; ` +
       "to remove settings, first run `up` without them and with the previous Kubernetes version",
@@ -76,7 +76,7 @@ async function runOnce(talosctl: Talosctl, node: NodeAddress, version: string, o
 function isTransient(error: unknown, attempt: number): boolean {
   if (error instanceof ToolTimeout) return true;
   const reason = error instanceof ToolError ? reasonOf(error.stderr) : "";
-  // The previous attempt can have restarted a kubelet.
+  // An unhealthy kubelet is only transient in a retry, because the previous attempt can have restarted it.
   return isConnectionError(reason) || (attempt > 1 && reason.endsWith("kubelet is not healthy"));
 }
 

@@ -1,7 +1,7 @@
 /**
- * Upgrades the first machine of each hardware kind alone, so that a system that its firmware cannot boot only takes
- * down one node.
- * Nothing is stored, so a resumed upgrade, and the one after its canaries, start with a single machine again.
+ * Upgrades the first machine of each hardware kind alone, so that a Talos image that its firmware cannot boot only
+ * takes down one node. Nothing is stored, so a resumed upgrade starts with a single machine again. So does the upgrade
+ * that follows a trial on canary nodes.
  */
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { specsOf } from "../observed/running-image.ts";

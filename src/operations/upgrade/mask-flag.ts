@@ -34,7 +34,7 @@ export async function pendingMaskFlags({ nodes, waves }: Survey, { talosctl }: T
   return pending;
 }
 
-/** Changes one control plane at a time through the gate, without a reboot. */
+/** Replaces the flag on one control plane node at a time, with health checks and without a reboot. */
 export async function replaceMaskFlags(found: Survey, options: OperationOptions, tools: Tools): Promise<void> {
   const pending = await pendingMaskFlags(found, tools);
   const reasonFor = (talos: string) => `replacing the flag ${legacyMaskFlag}, which does not work with Talos ${talos}`;
@@ -45,7 +45,10 @@ export async function replaceMaskFlags(found: Survey, options: OperationOptions,
   );
 }
 
-/** Returns a configuration with the same size for the flag of its family; undefined if it lacks the legacy flag. */
+/**
+ * Returns a configuration in which the flag for the pod range's IP family replaces the legacy flag; undefined if it has
+ * no legacy flag. A dual-stack cluster only loses the legacy flag.
+ */
 function withFamilyFlag(running: string): string | undefined {
   const main = mainDocumentOf(running);
   const size = settingAt(main, [...managerFlags, legacyMaskFlag]);

@@ -1,4 +1,7 @@
-/** Reads the add-ons and the health checks of a staging cluster. */
+/**
+ * Reads the add-ons and the health checks of a staging cluster, whose problems hold back changes of the cluster that
+ * follows it.
+ */
 import type { HealthCheck } from "../../config/health-check.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
@@ -34,7 +37,7 @@ export interface Staging {
 /**
  * Observes the health of a staging cluster's add-ons.
  * A failed health check, or a cluster that does not answer, holds back every change.
- * @param observeManaged adds the problems of the clusters that it manages
+ * @param observeManaged adds the problems of the downstream clusters that the staging cluster manages
  */
 export async function observeStaging(
   name: string,

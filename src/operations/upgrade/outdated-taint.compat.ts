@@ -19,7 +19,11 @@ const attempts = 4;
 /** Number of nodes that are changed together. Each change starts `kubectl`. */
 const writesAtOnce = 10;
 
-/** @throws Error if a node keeps the taint. After a successful run, the next `up` would skip the unchanged stack */
+/**
+ * Removes the taint from all nodes.
+ * @throws Error if a node keeps it. A warning is not enough, because after a successful run, the next `up` would skip
+ * the unchanged stack
+ */
 export async function requireUntainted(tools: Tools): Promise<void> {
   await pRetry(() => (stopSignal()?.aborted ? undefined : removeFromNodes(tools)), {
     retries: attempts - 1,

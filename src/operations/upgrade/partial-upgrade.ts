@@ -1,6 +1,6 @@
 /**
- * Refuses a run that contains only a part of an upgrade. An upgrade cannot spare a node: `upgrade-k8s` changes all
- * kubelets. Pure functions.
+ * Refuses a run in which `--target` or `--exclude` leaves out a part of an upgrade. An upgrade cannot skip a node,
+ * because `talosctl upgrade-k8s` changes all kubelets. Pure functions.
  */
 
 import { types } from "../../model/resource-types.ts";
@@ -21,7 +21,7 @@ interface PendingUpgrade {
   urn: string;
   /** Whether that resource has a change. It has none if an interrupted run has got past it. */
   isChanged: boolean;
-  /** URN of the component. */
+  /** URN of the cluster's component. */
   cluster: string;
   /** Nodes that get other versions. */
   nodes: readonly string[];
@@ -60,7 +60,8 @@ export function selectedParts(
       skipped: skipped.map(nameOf),
     };
   }
-  // Excluding its VM is meant to spare a node too. A node depends on those before it.
+  // An excluded VM counts as a skipped node, because that is what the user means. If dependents are excluded too, any
+  // excluded configuration counts, because each node depends on the nodes before it.
   const spared = own.filter((each) =>
     fullTypeOf(each) === types.vm
       ? [...nodes, ...leaving].includes(nameOf(each))

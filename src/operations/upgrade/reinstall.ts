@@ -1,7 +1,8 @@
 /**
- * Gives the reused machines of a new cluster their planned system: control plane nodes before etcd exists, and workers
- * once their API answers. The gate would wait for the add-ons, which can need the new extensions, and there is no workload
- * to drain yet. In a running cluster, `catch-up.ts` does this.
+ * Installs the planned Talos image on the machines of a new cluster that have booted the Talos already on their disks:
+ * control plane nodes before etcd exists, and workers once their API answers. This skips the usual health checks, which
+ * would wait for add-ons that can need the new extensions, and there is no workload to drain yet. In a running cluster,
+ * `catch-up.ts` does this.
  */
 import { RunError } from "@pulumi/pulumi";
 import { failuresOf, messageOf } from "../../model/message.ts";
@@ -17,13 +18,15 @@ import { readKinds, withFirstAlone } from "./machine-kinds.ts";
 
 type ReinstallOptions = Pick<OperationOptions, "log" | "progress" | "machineConfiguration">;
 
-/** Returns whether a node that is new in its cluster can have another system. Others have run their installer. */
+/** Returns whether a new node can have booted an old Talos from its disk. All other nodes have run their installer. */
 export function canBeReused({ system, macAddresses, isKept, keepsOtherSystem }: GateNode): boolean {
   const isComparable = system !== undefined && schematicIn(system.installer) !== undefined;
   return keepsOtherSystem === true || (isComparable && macAddresses !== undefined && !isKept);
 }
 
-/** Returns how the system of such a node differs from the planned one. A container cannot get another one. */
+/**
+ * Returns how such a node's Talos differs from the planned image. Undefined for a container, which cannot be upgraded.
+ */
 export async function reusedDifference(
   node: GateNode,
   running: RunningSystem,

@@ -1,4 +1,7 @@
-/** Reads what the nodes of a cluster run, and derives what an upgrade still has to do. */
+/**
+ * Reads what the nodes of a cluster run, and derives what an upgrade still has to do. A "system" is a Talos image: a
+ * version with its extensions. The release is the set of versions that the stack file selects.
+ */
 
 import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -25,8 +28,8 @@ export interface UpgradeNode {
   running: RunningSystem;
   next: RunningVersions;
   /**
-   * Whether it can get the previous minor version of Talos: a worker, while all configurations are still for that one,
-   * or a reused machine.
+   * Whether the node may be downgraded to the previous minor version of Talos. That applies to a reused machine, and to
+   * a worker after a run with canaries, when all configurations are still written for the previous version.
    * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/compatibility (`MaximumHostDowngradeVersion`).
    */
   canReturn: boolean;
@@ -54,7 +57,7 @@ export interface Survey {
 
 export interface SurveyOptions extends Pick<OperationOptions, "cluster" | "machineConfiguration" | "progress"> {
   release: { kubernetes: string };
-  /** Nodes that get the Talos system of another release. @default none */
+  /** Nodes that run the Talos version of another release before the rest of the cluster. @default none */
   canaries?: Canaries;
   /** Whether an earlier run had canaries. @default false */
   hadCanaries?: boolean;
@@ -100,7 +103,8 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
       next: { ...versionsIn(await machineConfiguration(node.name)), talos: talosOf(node, options) },
     })),
   );
-  // Only nodes that answer are queried, and only those from Talos 1.13 on can have a system for their next boot.
+  // Kubernetes is only asked about systems written for the next boot if a node can have one: it must answer, and run
+  // Talos 1.13 or later.
   const answering = answers.flatMap(({ node, running, next }) =>
     running
       ? [{ node, running, next, canReturn: reused.includes(node.name) || (hadCanaries && node.role === "worker") }]
@@ -137,7 +141,8 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
 /** Returns whether a node runs another system than the next one, or can start another one after a reboot. */
 function needsSystem({ running, next, seen }: UpgradeNode): boolean {
   if (!runsSystem(running, next.talos, next) || seen?.pending?.system) return true;
-  // The selection of the previous system in the boot menu lasts for one boot.
+  // A node can run the right system only because someone has selected it in the boot menu, which lasts for one boot. So
+  // a different system that was written earlier still counts.
   const written = seen?.unconfirmedSystem;
   return written !== undefined && !isSameInstaller(written, next.installer);
 }

@@ -1,5 +1,6 @@
 /**
- * Installs the release's Talos system on the nodes of a cluster, one wave after another through the gate.
+ * Installs the planned Talos image (the system) on the nodes of a cluster, one wave after another. Each node passes the
+ * gate: the health check and drain in `gate/gate.ts`.
  *
  * From Talos 1.13 on, a node writes the new system while it still runs pods, and is only drained for the reboot. The
  * written system cannot be withdrawn, and with GRUB a second write replaces the system to fall back to. Therefore the node
@@ -30,7 +31,7 @@ import { type UpgradeNode, writesWhileRunning } from "./survey.ts";
 /** Number of nodes that pull the installer together, which spares the registry and the uplink. */
 const pullsAtOnce = 10;
 
-/** Mark of a node whose installer may not have finished. */
+/** Value of a node's mark in Kubernetes while its installer may not have finished. */
 const unfinished = "unfinished";
 
 export interface TalosUpgradeOptions extends Pick<OperationOptions, "log" | "progress" | "machineConfiguration"> {
@@ -82,7 +83,7 @@ export class TalosUpgrade {
     }
     const failures = await failuresOf(wave.map((node) => this.write(node)));
     if (failures.length > 0) return failures;
-    // A failure stops the upgrade when it is this node's turn.
+    // Don't wait for the next wave's writes. A failed write stops the upgrade when it is that node's turn.
     for (const node of ahead) awaitedLater(this.write(node));
     return failuresOf(wave.map((node) => this.upgradeNode(node)));
   }

@@ -85,7 +85,7 @@ async function describeRemoved(options: UpgradePreviewOptions, tools: Tools): Pr
   return apis.length > 0 ? `${found}; ${unknown}` : unknown;
 }
 
-/** Pulumi upgrades Cilium, before or after the nodes. */
+/** Returns the preview's line for Cilium, as the first or last step. Pulumi upgrades it before or after the nodes. */
 function describeCilium({ cluster, release, before }: UpgradePreviewOptions): { first: string[]; last: string[] } {
   if (before?.cilium === undefined || before.cilium === release.cilium) return { first: [], last: [] };
   const line = `Cilium       ${before.cilium} -> ${release.cilium}`;

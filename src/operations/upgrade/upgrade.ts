@@ -40,7 +40,7 @@ export interface UpgradeOptions extends UpgradePreviewOptions, OperationOptions 
   gate: TalosUpgradeOptions["gate"];
   /** Whether the nodes get their Kubernetes version from their configurations afterwards. @default false */
   skipsKubernetes?: boolean;
-  /** Receives what nodes lose. */
+  /** Receives warnings about parts of the running Talos images, such as extensions, that the upgrade removes. */
   warn: (message: string) => void;
   /** Receives the durations of this upgrade when it has succeeded. */
   measured: (times: UpgradeTimes) => void;
@@ -50,7 +50,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
   private started?: Promise<void>;
   private hasChanged = false;
 
-  /** The upgrade, in its order. */
+  /** Runs all steps of the upgrade in order. */
   private async upgrade(tools: Tools): Promise<void> {
     const { healthTimeoutSeconds, machineConfiguration, removeNodes, leaving = [], measured } = this.options;
     const found = await survey(this.options, tools, healthTimeoutSeconds);
@@ -75,7 +75,8 @@ export class Upgrade extends Operation<UpgradeOptions> {
     if (found.waves.length === 0 && this.hasKubernetes(found)) return this.requireReadyCanaries(found, tools);
 
     for (const loss of lossesOf(found, this.options)) this.options.warn(`the upgrade removes ${loss}`);
-    // Leaving nodes are drained first, and nothing would replace their pods during a handover.
+    // Only hand over the leader leases early if the first wave is the next thing to change. Leaving nodes are drained
+    // before it, and during a handover no controller would replace their pods.
     const isNext = steps[0] === "talos" && broken.isKnown && broken.value.length === 0 && leaving.length === 0;
     await this.pullInstallers(found, isNext, tools);
     await this.saveSnapshot(found, tools);
@@ -143,7 +144,10 @@ export class Upgrade extends Operation<UpgradeOptions> {
     );
   }
 
-  /** @param isNext whether the first wave is the next to change. Its leaders then hand over during the pull */
+  /**
+   * @param isNext whether the first wave is the next to change. If it is a control plane node, its controller manager
+   * and scheduler then give up their leases during the pull
+   */
   private async pullInstallers({ waves }: Survey, isNext: boolean, tools: Tools): Promise<void> {
     const { gate, progress } = this.options;
     const nodes = waves.flat();
@@ -183,12 +187,16 @@ export class Upgrade extends Operation<UpgradeOptions> {
     await this.options.lock.hold();
     await supplyManifests(controlPlanes, this.options, tools);
     await upgradeKubernetes(tools.talosctl, { ...this.options, version: to.kubernetes, controlPlanes, endpoint });
-    // talosctl changes all control planes, and only waits until their pods are ready.
+    // talosctl only waits until the pods are ready, so also check that a controller manager and a scheduler work as
+    // leaders.
     await waitForLeaders(this.options, tools);
     return nodes.length;
   }
 
-  /** Whether Kubernetes is upgraded. Its last step, the manifests, shows only in the record of the last `up`. */
+  /**
+   * Returns whether Kubernetes needs no upgrade. The nodes' versions don't show whether the last step, the manifests,
+   * is done, so the last successful `up` must have had this version too.
+   */
   private hasKubernetes({ otherKubernetes, to }: Survey): boolean {
     if (this.options.skipsKubernetes) return true;
     return otherKubernetes.length === 0 && this.options.before?.kubernetes === to.kubernetes;

@@ -40,7 +40,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
     const members: Defragmented["members"] = [];
     const isLeft = (name: string): boolean => !members.some(({ node }) => node === name);
     let state: EtcdState;
-    // The leader can change in the meantime.
+    // Read the members again before each step, because the leader, which goes last, can change in the meantime.
     for (;;) {
       state = this.checked(await readEtcd(cluster, tools.talosctl));
       const next = leaderLast(state.members).find(({ node }) => isLeft(node.name));
@@ -56,7 +56,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
       throw new Error(`cluster ${cluster.name} was defragmented, but ${advice?.problem}; ${hint}`);
     }
     if (advice) log(adviceText(advice));
-    // A learner refuses a defragmentation.
+    // Learners count as skipped, because they refuse a defragmentation.
     const skipped = [...state.silent, ...(state.learners ?? []).map(({ node }) => node)].map(({ name }) => name);
     return { members, skipped: skipped.filter(isLeft), disarmed };
   }
@@ -74,7 +74,8 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
   private async defragment({ node, isLeader }: Member, state: EtcdState, tools: Tools): Promise<number> {
     const { healthTimeoutSeconds, progress } = this.options;
     const { talosctl } = tools;
-    // Without writes, no node can become ready, and no lost member can be replaced.
+    // A full etcd skips the wait for the other nodes: without writes, no node can become ready, and no lost member can
+    // be replaced.
     if (!isOnlyFull(state)) {
       await this.rollout
         .waitForOthers(node, tools, { interrupts: false, wave: [node.name] })
@@ -83,7 +84,8 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
         });
     }
     progress?.(`defragmenting etcd on ${node.name}`);
-    // This only shortens the pause, and fails if Talos chooses a member that is down.
+    // Handing over the leadership only shortens the pause, so a failure is ignored. It fails if Talos chooses a member
+    // that is down.
     if (isLeader && state.members.length > 1) await bestEffort(talosctl.call(node, ["etcd", "forfeit-leadership"]));
     await talosctl.call(node, ["etcd", "defrag"], { timeoutSeconds: defragmentSeconds });
     let sizeBytes = 0;

@@ -23,7 +23,7 @@ interface MemberRemoval {
   isLearner?: boolean;
   /** A remaining control plane with a healthy member. */
   witness: NodeAddress;
-  /** Name of the planned node that has its address now. @default none */
+  /** Name of the planned node that now has the address of the leaving node. @default none */
   replacement?: string;
 }
 
@@ -48,7 +48,8 @@ export class MemberRemovals {
       mustRemove = true;
     }
     const isMember = async () => (await talosctl.etcdMembers(witness)).some((member) => member.id === id);
-    // A failed request can have removed the member, and etcd refuses removals for some seconds after an election.
+    // Check the members before each attempt, because a failed request can have removed the member. Retry, because etcd
+    // refuses removals for some seconds after an election.
     await requireWithin(healthTimeoutSeconds, async () => {
       if (!(await isMember())) return [];
       if (mustRemove) await talosctl.removeEtcdMember(witness, id);
@@ -58,8 +59,9 @@ export class MemberRemovals {
   }
 
   /**
-   * Makes a node give up the VIP, which it does when its kubelet restarts. After it has left etcd, it cannot resign, and
-   * the endpoint is down until its lease ends. Its own request to leave also hangs, if the VIP is the source address.
+   * Makes a node give up the VIP, by restarting its kubelet. This must happen before it leaves etcd: afterwards it
+   * cannot resign, and the endpoint is down until its lease ends. Its request to leave etcd also hangs if the VIP is
+   * the source address.
    * A node that does not answer has no VIP to give up.
    */
   handOverVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
@@ -73,15 +75,15 @@ export class MemberRemovals {
   private async releaseVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
     const read = (): Promise<string> => talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
     const first = await observe(read);
-    // One failed request doesn't prove that the node is down.
+    // Ask a second time before skipping the node, because one failed request doesn't prove that it is down.
     if (!first.isKnown && !(await observe(() => talosctl.addresses(node))).isKnown) return;
     const running = first.isKnown ? first.value : await read();
-    // Without a VIP, the endpoint can be the node's own address.
+    // The endpoint's address can be a VIP, unless it is the node's own address.
     const vips = [endpointHostIn(running), ...vipsIn(running)].filter((vip) => vip && vip !== node.address);
     if (vips.length === 0) return;
     const holdsVip = async () => (await talosctl.addresses(node)).some((address) => vips.includes(address));
     if (!(await holdsVip())) return;
-    // The node that left before this one could win the VIP election until its lease expires.
+    // Wait until the lease of the previously removed node has expired, or that node could win the VIP election.
     const left = leaseSeconds - (performance.now() - this.lastLeftMs) / 1000;
     if (left > 0) await pause(left);
     await talosctl.call(node, ["service", "kubelet", "restart"]);

@@ -1,7 +1,7 @@
 /**
  * Gives a full etcd the larger quota of the stack file. Without writes, no node can be drained or report its health, so
- * the gate cannot test a change. Therefore the control planes boot with only the new quota, and all other changes
- * follow through the gate.
+ * the usual checks around a node's change (the gate) cannot work. Therefore the control plane nodes reboot with only
+ * the new quota, and all other changes follow through the gate.
  */
 
 import { meaningOf } from "../../../model/effects.ts";
@@ -80,7 +80,8 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       if (!alarm) return;
       if (this.mayRemoveCorrupt(state)) return log(`${alarm.problem}; only the node of that member can leave`);
       if (!members) {
-        // The run can start a member that the repair needs, and etcd accepts no other change.
+        // The refusal is provisional, so that `up` can still run: it can start a member that the repair needs, and etcd
+        // accepts no other change.
         const verdict = refused(`\`up\` will not change running nodes: ${alarm.message}`, { isProvisional: true });
         return log(verdict.text, meaningOf(verdict));
       }
@@ -90,7 +91,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       const stableText = `\`up\` first ${reboots}disarms the alarm`;
       log(`${alarm.problem}; ${stableText}`, { effects: ["reboot"], nodes, stableText });
     };
-    // Previews often run without access to the nodes, and `up` checks for an alarm again.
+    // Ignore a failure: previews often run without access to the nodes, and `up` checks for an alarm again.
     if (!cluster.isNew) this.previewed ??= bestEffort(whileAnswering(() => this.tools.use(describe)));
     await this.previewed;
   }
@@ -112,7 +113,8 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       })),
     );
     if (members.some(grows) && needsAllMembers(state)) return undefined;
-    // After an interruption, all members can already have their quota.
+    // A custom quota counts as a request for the repair even if no member grows, because after an interruption, all
+    // members can already have it.
     const isRequested = members.some((member) => grows(member) || member.plannedBytes !== defaultQuota);
     return isRequested && members.every((each) => fits(each.sizeBytes, each.plannedBytes)) ? members : undefined;
   }
@@ -130,7 +132,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
   private async reboot({ node, plannedBytes }: PlannedMember, tools: Tools): Promise<void> {
     const { cluster, lock, log, progress } = this.options;
     const { talosctl } = tools;
-    // etcd runs for up to a minute after the request for a reboot.
+    // Check the stage too, because etcd keeps voting for up to a minute after the request for a reboot.
     const stays = async (each: GateNode): Promise<boolean> =>
       (await statusOf(each, talosctl))?.votes === true &&
       ["running", "booting"].includes((await talosctl.machineStatus(each)).stage);

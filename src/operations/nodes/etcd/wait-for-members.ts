@@ -9,8 +9,8 @@ import { memberStates } from "../../health/health.ts";
 import { waitForVoters } from "../bootstrap.ts";
 
 /**
- * Skips control planes that are off or have no configuration.
- * @param members of etcd earlier in the run
+ * Waits until the joining control plane nodes vote. Skips nodes that are off or have no configuration.
+ * @param members etcd's members, as read earlier in the run
  * @param isInstalling whether this run has applied a node's first configuration, so that it can still be rebooting
  * @throws Error if one does not vote in time
  */
@@ -28,7 +28,8 @@ export async function waitForJoining(
     if (isInstalling(node.name) || (stage.isKnown && stage.value !== "maintenance")) joining.push(node);
   }
   if (joining.length === 0) return;
-  // etcd accepts no new member while another one is away, and the engine removes nodes after the program has ended.
+  // Don't wait if a member that is being removed is down. etcd accepts no new member until it is gone, and Pulumi only
+  // removes nodes after the program has ended.
   const leaving = members.filter((member) => !planned.some((node) => isMemberOn(member, node)));
   if ((await memberStates(leaving, talosctl)).some(({ healthy }) => !healthy)) return;
   const { name, talos } = cluster;

@@ -50,7 +50,7 @@ export async function findLoss(
 
 export function lossOf(erasure: Erasure, seen: Observation<VolumeCopies>, options: DataOptions): string | undefined {
   const { cluster, leaving, trustedVolumeDrivers } = options;
-  // A cluster that was never bootstrapped has no Kubernetes API.
+  // Unknown volumes don't block a new cluster, which was never bootstrapped and so has no Kubernetes API.
   if (cluster.isNew && !seen.isKnown) return undefined;
   return volumeLoss(seen, { ...erasure, leaving, trustedVolumeDrivers });
 }
@@ -67,7 +67,7 @@ export async function waitForReplicas(name: string, options: DataOptions, { kube
   const poll = reporting(`waiting before ${name} is replaced`, progress, async () => {
     const api = await kubectl();
     const seen = (await api.nodes()).find((node) => node.name === name);
-    // Replicas cannot recover on a node that is down, or that an interrupted run has drained.
+    // Don't wait if the node is down, or drained by an interrupted run, because its replicas cannot recover then.
     return seen?.ready && !seen.cordonedByRun ? await recovery.reasons(api.kubectl) : [];
   });
   return tryUntil(poll, healthTimeoutSeconds);

@@ -47,7 +47,7 @@ export type EtcdDecision =
   | { kind: "observe"; next: "members"; witness: GateNode }
   | { kind: "observe"; next: "ownEtcd" | "areOthersEmpty" };
 
-/** Decides whether etcd tolerates the removal of a node. A worker needs a healthy member too. */
+/** Decides whether etcd tolerates the removal of a node. Even a worker's removal needs a healthy etcd member. */
 export function mayLeaveEtcd(facts: EtcdFacts): EtcdDecision {
   const { remaining, successor, members } = facts;
   const alarm = alarmReason(remaining);
@@ -67,9 +67,9 @@ export function mayLeaveEtcd(facts: EtcdFacts): EtcdDecision {
 function withoutWitness({ remaining, ownEtcd, areOthersEmpty }: EtcdFacts): EtcdDecision {
   const wait: EtcdDecision = { kind: "wait", reasons: ["no remaining control plane has a healthy etcd member"] };
   if (!ownEtcd) return { kind: "observe", next: "ownEtcd" };
-  // The remaining nodes may all be about to join the leaving one.
+  // Keep a node that has etcd data, because the remaining nodes may all be about to join it.
   if (ownEtcd === "has-cluster") return wait;
-  // The only control plane node has all data of etcd, even if it does not answer.
+  // Keep the only control plane node unless it is known to be empty. It has all etcd data, even if it does not answer.
   if (remaining.length === 0 && ownEtcd !== "empty") return wait;
   if (areOthersEmpty === undefined) return { kind: "observe", next: "areOthersEmpty" };
   return areOthersEmpty ? { kind: "no-cluster" } : wait;
@@ -87,7 +87,10 @@ interface Departure {
   hasSuccessor: boolean;
   /** Replicas that have not recovered in time. */
   recovering: string[];
-  /** Control plane node whose removal has begun in this run and has not ended. The engine starts all removals together. */
+  /**
+   * Control plane node whose removal has begun in this run and has not ended, so it has failed. Pulumi starts all
+   * removals together, and would not stop the others.
+   */
   unfinished: string | undefined;
 }
 
@@ -113,7 +116,7 @@ export function planRemoval(departure: Departure): RemovalPlan {
       ...onlyIf(hasMember, "hand-over-leaders"),
       "announce",
       "drain",
-      // Requests to the address would reach the successor.
+      // Skip this if another node has taken over the address, because the requests would reach that node.
       ...onlyIf(hasMember && !hasSuccessor, "hand-over-vip"),
       // The drain and the handover can take minutes.
       "check-again",
@@ -121,7 +124,7 @@ export function planRemoval(departure: Departure): RemovalPlan {
     final: [
       ...onlyIf(hasMember, "leave-etcd"),
       "delete-from-kubernetes",
-      // With its configuration, it would join the cluster again at its next boot.
+      // Reset a machine that keeps running, or it would join the cluster again at its next boot.
       ...onlyIf(keepsRunning && !hasSuccessor, "reset-machine"),
     ],
   };

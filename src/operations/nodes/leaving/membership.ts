@@ -20,7 +20,8 @@ export function successorOf({ address }: NodeAddress, { cluster }: Pick<Options,
 }
 
 /**
- * Returns undefined if there is no cluster. If the node's own member is corrupt, it is removed first.
+ * Waits until etcd tolerates the removal of a node, and returns its member and a healthy node that stays. Returns
+ * undefined if there is no cluster. If the node's own member is corrupt, it is removed first.
  * @throws Error if etcd does not tolerate the removal in time
  */
 export async function waitForMembership(
@@ -43,7 +44,7 @@ export async function waitForMembership(
     await removeCorruptMember(node, options, talosctl);
     outcome = await waitForOutcome({ outlastsAlarm: true });
   }
-  // Both waits throw for any other outcome.
+  // The only other outcome here is `no-cluster`, because the waits throw if `wait` or `alarm` lasts.
   return outcome.kind === "go" ? outcome : undefined;
 }
 

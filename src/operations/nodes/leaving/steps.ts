@@ -44,8 +44,8 @@ export async function drainLeaving(
 }
 
 /**
- * Deletes the Node object, which Kubernetes keeps without a cloud provider. After a control plane node has left etcd,
- * it can take some time until another one takes over the virtual IP.
+ * Deletes the Node object, which Kubernetes keeps without a cloud provider. Retries, because after a control plane node
+ * has left etcd, it can take some time until another one takes over the virtual IP.
  */
 export async function deleteFromKubernetes(name: string, options: Options, { kubectl }: Tools): Promise<void> {
   const { healthTimeoutSeconds, requireReady, log } = options;
@@ -59,7 +59,8 @@ export async function deleteFromKubernetes(name: string, options: Options, { kub
 
 /**
  * Wipes a machine that is not deleted. A failure is only a warning, because the node has already left.
- * @param options.isDestroyed whether any node of the cluster may be wiped at this address. @default false
+ * @param options.isDestroyed whether the whole cluster is destroyed, so that the machine is wiped without a check of
+ * which node it is. @default false
  */
 export async function resetMachine(
   node: NodeAddress,

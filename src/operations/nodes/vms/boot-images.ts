@@ -14,7 +14,7 @@ import type { PlannedNode } from "../../observed/vm-claims.ts";
 interface BootImagesOptions extends Pick<OperationOptions, "cluster" | "log"> {
   api: Pick<ProxmoxApi, "call" | "run">;
   nodes: readonly PlannedNode[];
-  /** The cluster in the state, with the ownership records of its VMs. */
+  /** The cluster in the state, with the stored identities that prove which VMs are its own. */
   deployed: Deployed | undefined;
   /** The boot image of the cluster's release, by host. */
   fileIds: Record<string, string>;
@@ -24,7 +24,7 @@ interface NodeVm extends VmAddress {
   node: string;
 }
 
-/** Talos only reaches these stages with a configuration, and passes `installing` before. */
+/** Stages that prove an installed Talos: it only reaches them with a configuration, and after `installing`. */
 const installedStages = ["booting", "running"];
 
 export class BootImages extends Operation<BootImagesOptions> {
@@ -60,14 +60,15 @@ export class BootImages extends Operation<BootImagesOptions> {
   }
 
   /**
-   * Returns the VM of a node if it runs no system, because its firmware has found none. Talos writes logs and sends
-   * packets even if it is cut off from the network, so this never returns a node that only cannot be reached.
+   * Returns the VM of a node if it runs no operating system, because its firmware has found none. Talos writes logs and
+   * sends packets even if it is cut off from the network, so a node that is merely unreachable never counts as idle.
    * @param seconds for which the guest must neither use a disk nor send a packet
    */
   async findIdle(node: string, seconds: number): Promise<NodeVm | undefined> {
     const vm = (await this.ownVms()).find((each) => each.node === node);
     const file = vm && (await observe(() => this.drives.read(vm)));
-    // An interrupted run can have inserted the image. Any other image is a system that an administrator has started.
+    // The drive must be empty, or have a boot image from an interrupted run. With any other image, an administrator has
+    // started a system of their own, which is left alone.
     if (!vm || !file?.isKnown || !(file.value === noImage || isBootImage(file.value))) return undefined;
     const samples: (number | undefined)[] = [];
     const idle = await waitUntil(async () => {
@@ -77,7 +78,8 @@ export class BootImages extends Operation<BootImagesOptions> {
       if (!Number.isNaN(activity)) samples.push(activity);
       return samples.every((each) => each !== undefined && each === samples[0]) ? ["idle"] : [];
     }, seconds);
-    // Without answers for most of the time, nothing is known. A poll takes at most five seconds.
+    // Require samples for at least half of the time, or the VM does not count as idle. A poll takes at most five
+    // seconds.
     return idle.length > 0 && samples.length >= seconds / 10 ? vm : undefined;
   }
 

@@ -1,5 +1,6 @@
 /**
- * Deletes the volume of a removed data disk. The provider only detaches it, and Proxmox VE keeps it as an unused disk.
+ * Deletes the volume of a removed data disk. Pulumi's provider only detaches it, and Proxmox VE keeps it as an unused
+ * disk.
  * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm (`vmconfig_delete_or_detach_drive`).
  */
 
@@ -12,8 +13,9 @@ import { pathOf, type VmAddress, type VmConfig } from "../../../proxmox/vms/vm-c
 import type { VmUpdate } from "./vm-update.ts";
 
 /**
- * Returns the IDs of the volumes that an update detaches, and that the user has given up. A transform can detach others.
- * After an interrupted removal, the state still has the disk, and another volume can have taken its interface.
+ * Returns the IDs of the volumes to delete after an update detaches them. The user must have given a disk up, because a
+ * Pulumi transform can detach other disks too. The volume must also be the node's own: after an interrupted removal,
+ * the state still has the disk, and another volume can have taken its interface.
  * @param isGivenUp returns whether `allowDataLoss` names the disk at an interface
  */
 export function detachedVolumes(

@@ -1,6 +1,7 @@
 /**
- * Decides whether the provider may change the disks of a VM. It gives an empty interface a new disk, takes over whichever
- * disk is on a planned one, and detaches all others. Pure functions.
+ * Decides whether Pulumi's Proxmox provider may change the disks of a VM. The provider gives an empty interface a new
+ * disk, takes over whichever disk is on a planned interface, and detaches all other disks. The checks compare the VM
+ * with its `record`, the list of its own disks that Orrery stores in the stack's state. Pure functions.
  */
 
 import { needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
@@ -90,7 +91,8 @@ export function staleDiskProblem(
     if (!stored) return false;
     // The provider would attach the volume with the stored name, which another disk has now.
     if (!live) return attached.some(({ volume }) => volume === `${stored.datastoreId}:${stored.pathInDatastore}`);
-    // A plan only has an earlier place of the disk if the program has not seen the refresh of its own run.
+    // A move back to the storage that Orrery last planned means that the program has not seen the refresh of its own
+    // run. The disk was moved by hand, and must stay.
     const isMovedBack = wanted.datastoreId !== stored.datastoreId && wanted.datastoreId === planned?.storage;
     return isMovedBack || (wanted.size !== stored.size && wanted.size < Math.max(stored.size, live.sizeGiB));
   });
@@ -99,8 +101,9 @@ export function staleDiskProblem(
 }
 
 /**
- * A refresh stores an empty entry for a disk that is missing, and the provider fails on it after it has changed the VM.
- * The Orrery CLI removes these entries, except those before another disk, which keep that disk at its position.
+ * Refuses an update while the stored disks end with an empty entry. A refresh stores such an entry for a missing disk,
+ * and the provider fails on it after it has changed the VM. The Orrery CLI removes these entries, except those before
+ * another disk, which keep that disk at its position.
  */
 export function emptyEntryProblem({ stack, old }: VmUpdate): string | undefined {
   if (!Array.isArray(old.disks) || old.disks.length === 0 || old.disks.at(-1)?.interface) return undefined;
@@ -112,7 +115,10 @@ export function systemDiskProblem({ next, record }: VmUpdate, config: VmConfig):
   return disk && `${describeDisk(disk)} was attached by hand; move it to another interface first`;
 }
 
-/** Must be called after {@link missingDiskProblem}, so that it advises detaching no disk that can be the node's. */
+/**
+ * Returns why the provider would detach or take over disks that were attached by hand. Must be called after
+ * {@link missingDiskProblem}, so that it never advises detaching a disk that can have the node's data.
+ */
 export function foreignDiskProblem(update: VmUpdate, config: VmConfig): string | undefined {
   const { stack, old, next, record } = update;
   const disks = foreignDisks(config, record.disks, next);
@@ -124,7 +130,7 @@ export function foreignDiskProblem(update: VmUpdate, config: VmConfig): string |
   const resizes = disksOf(next)
     .filter((disk) => (at(disksOf(old), disk) ?? disk).size < disk.size && !at(disks, disk))
     .map((disk) => needsRealCluster(`qm disk resize ${vmId} ${disk.interface} ${disk.size}G`));
-  // Without a record, a disk on such an interface can be the node's own.
+  // A disk on an interface that both the state and the plan have can be the node's own, if Orrery has not recorded it.
   const named = disks.filter((disk) => at(disksOf(old), disk) && at(disksOf(next), disk));
   const taken = disks.filter((disk) => at(disksOf(next), disk)).map((disk) => disk.interface);
   const later = taken.length > 0 ? `, and then use another interface than ${taken.join(", ")}` : "";

@@ -1,4 +1,4 @@
-/** Observes the data disks that leave a VM. Talos, Ceph and Longhorn must not use them. */
+/** Checks that Talos, Ceph and Longhorn no longer use the data disks that an update removes from a VM. */
 
 import { cli, needsRealCluster, settingsPlace } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";
@@ -24,9 +24,9 @@ export interface DiskRemoval {
 
 export interface DiskUse {
   interface: string;
-  /** Why the disk must stay: a refusal or an unknown. @default it can go */
+  /** Why the disk must stay: it is in use, or that cannot be checked. @default it can be removed */
   objection?: Finding;
-  /** @default unknown */
+  /** The data that Talos has found on the disk. @default unknown */
   contents?: string[];
 }
 
@@ -68,7 +68,7 @@ export async function observeDiskUse(
     if (!osds.isKnown) {
       const hasCeph =
         deployed.chartOf?.("rook-ceph-cluster") || deployed.chartOf?.("rook-ceph") || disks?.some(hasCephLabel);
-      // Without Kubernetes, the disk gate stops the update in any case.
+      // Only object if there are signs of Ceph. Without Kubernetes, `gate/disk-gate.ts` stops the update in any case.
       return hasCeph
         ? finding.unknown(
             `cannot check whether it has a Ceph OSD: ${osds.reason}; keep the disk until Kubernetes answers`,
@@ -95,7 +95,7 @@ export async function observeDiskUse(
 
   const longhornReason = (disk: SeenDisk): Finding | undefined => {
     if (!replicas.isKnown) {
-      // As for Ceph, the disk gate handles a Kubernetes API that does not respond.
+      // If Kubernetes is down and the stack has no Longhorn, don't object: `gate/disk-gate.ts` stops the update then.
       if (!osds.isKnown && !deployed.chartOf?.("longhorn")) return undefined;
       return finding.unknown(
         `cannot check whether it has Longhorn replicas: ${replicas.reason}; keep the disk until Kubernetes answers`,
@@ -120,7 +120,10 @@ export async function observeDiskUse(
   });
 }
 
-/** `up` refuses to take a user volume from a node, and cannot move EPHEMERAL. */
+/**
+ * Returns how the user gets Talos' volumes off a disk. `up` itself refuses to take a user volume from a node, and
+ * cannot move EPHEMERAL.
+ */
 function volumeStep(volumes: readonly string[], address: string): string {
   if (volumes.includes("EPHEMERAL")) return "first move EPHEMERAL to another disk";
   return volumes.some((id) => id.startsWith("u-"))
@@ -128,7 +131,9 @@ function volumeStep(volumes: readonly string[], address: string): string {
     : "keep the disk for one `up` that only removes the volume";
 }
 
-/** Proxmox VE gives `scsiN` the LUN N. */
+/**
+ * Returns the disk that Talos sees at a VM's interface. It goes by the bus path: Proxmox VE gives `scsiN` the LUN N.
+ */
 function diskAt(name: string, disks: readonly SeenDisk[]): SeenDisk | undefined {
   const path = new RegExp(`/virtio\\d+/.*:${diskNumber({ interface: name })}$`);
   const matches = disks.filter(({ bus_path }) => path.test(bus_path ?? ""));

@@ -1,6 +1,7 @@
 /**
- * Marks the PVCs of a node before its lost VM is created again, so that no application writes to them first. A VM that
- * exists needs no marks, because `replace` refuses to erase the only copy of a volume.
+ * Marks the PVCs that have lost their data with a node's VM. This happens before the VM is created again, so that no
+ * application writes to the empty volumes first. A VM that still exists needs no marks, because `replace` refuses to
+ * erase the only copy of a volume.
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../../model/facts.ts";
@@ -21,7 +22,7 @@ interface Sources {
   api: ProxmoxApi;
   deployed: Deployed;
   talos: string;
-  /** Folder for the record of erased disks. */
+  /** Folder for the local notes about erased disks. */
   erasureFolder: string;
   isImported: (node: string) => boolean;
   configurationOf: (node: string) => Promise<string>;
@@ -37,7 +38,8 @@ export function withErasureMarks(
   const warn = hookLog("warn");
   const warnUnmarked = (node: string, reason: string): void => warn(describeUnmarked(node, reason));
   const mark = async (node: string, keepsDisks: Erasure["keepsDisks"]): Promise<void> => {
-    // A saved plan does not know the configuration yet. Without it, a folder in `/var/mnt` can be a share.
+    // With a saved Pulumi plan, the configuration is not known yet. The fate of folders in `/var/mnt` is then unknown,
+    // because they can be network shares.
     const configuration = await observe(() => configurationOf(node));
     const erasure = configuration.isKnown ? erasureOf(keepsDisks, configuration.value) : erasureOf("unknown", "");
     const cluster = clusterInState(deployed, name);
@@ -52,9 +54,9 @@ export function withErasureMarks(
     const [before, record] = [deployed.nodes.get(node), deployed.vmRecords?.vms[node]];
     if ((before?.vmId ?? before?.formerVm ?? record) === undefined) return;
     const seen = await observeConfig(api, addressOf(newInputs));
-    // A VM that exists is adopted with its disks.
+    // Nothing is lost if the VM exists, because it is adopted with its disks.
     if (seen.isKnown) return;
-    // A token that is limited to its pool has no permission for a missing VM.
+    // 403 also means that the VM is missing: a token that is limited to its pool has no permission for a missing VM.
     const isMissing = proxmoxFailedWith(seen.reason, "missing-object") || hasStatus(seen.cause, 403);
     if (!isMissing) return warnUnmarked(node, seen.reason);
     const keepsDisks = (isImported(node) || outlivesVm(newInputs, record?.devices)) && "unknown";

@@ -16,7 +16,7 @@ import { type Answer, answerOf } from "../../observed/liveness/talos-probe.ts";
 interface FirstBootOptions {
   /** Runs `work` with a function that asks the Talos API of a node. */
   withProbe: <T>(work: (probe: (node: NodeAddress) => Promise<Answer>) => Promise<T>) => Promise<T>;
-  /** @default no VM is reset */
+  /** Knows which VMs this run has created. @default no VM is reset */
   newVms?: NewVms;
   vms: Pick<VmControl, "reset">;
   /** Returns undefined for bare metal. */
@@ -92,7 +92,10 @@ export class FirstBoots {
     );
   }
 
-  /** Returns the last error, unless the node has reacted in time. A probe that fails on this machine proves no silence. */
+  /**
+   * Waits for Talos to answer, and returns the last error if it stays silent. A probe that fails locally does not count
+   * as silence.
+   */
   private async silence(node: NodeAddress, seconds: number): Promise<string | undefined> {
     const { withProbe, progress } = this.options;
     const [reason] = await withProbe((probe) => {

@@ -1,4 +1,4 @@
-/** Changes the final inputs of an existing VM, so that an update keeps what Orrery does not manage. */
+/** Changes the final Pulumi inputs of an existing VM, so that an update keeps what Orrery does not manage. */
 import * as pulumi from "@pulumi/pulumi";
 import { needsRealCluster, settingsPlace } from "../../../config/command-name.ts";
 import type { VmRecord } from "../../../model/vm-record.ts";
@@ -17,20 +17,25 @@ import type { VmValues } from "../../../proxmox/vms/vm-volumes.ts";
 type Registration = Pick<pulumi.ResourceTransformationArgs, "name" | "props" | "opts">;
 
 interface ExistingVm {
-  /** @default the VM is new, or was never read */
+  /**
+   * The VM's identity and own devices, as Orrery stores them in the state. @default the VM is new, or was never read
+   */
   record?: VmRecord;
-  /** At the start of the run. @default it was not read */
+  /** The VM's settings in Proxmox VE at the start of the run. @default they were not read */
   config?: VmConfig;
-  /** @default the state lacks it */
+  /** The VM's resource in the Pulumi state. @default the state lacks it */
   stored?: VmValues;
   /** Whether an earlier run has recorded its devices. */
   hasDeviceRecord: boolean;
 }
 
 export class KeptInputs {
-  /** The inputs that the provider ignores because of devices that were added by hand or that it cannot read, by the name of the VM. */
+  /**
+   * The inputs in `ignoreChanges`, by the name of the VM. An input is ignored if the VM has devices of its kind that
+   * were added by hand, or that the Proxmox provider cannot read.
+   */
   readonly ignored = new Map<string, readonly string[]>();
-  /** The devices that the program gives each VM, as its record lists them. */
+  /** The devices that the program gives each VM, by its name, in the format of `VmRecord.devices`. */
   readonly devices = new Map<string, readonly string[]>();
 
   apply(registration: Registration, vm: ExistingVm, warn: (message: string) => void): Registration {
@@ -43,7 +48,8 @@ export class KeptInputs {
     const inputs = kinds.map(({ input }) => input);
     this.ignored.set(name, inputs);
     this.devices.set(name, deviceEntries(props));
-    // Without a record, it can also be a device that has just left the stack file.
+    // Warn if no devices are recorded yet: a device that looks added by hand can then be one that has just left the
+    // stack file.
     for (const kind of hasDeviceRecord ? [] : kinds) {
       for (const device of foreignDevices(kind, inConfig(kind, config), own, props))
         warn(
@@ -63,8 +69,9 @@ export class KeptInputs {
 }
 
 /**
- * Sets the UUID in any SMBIOS settings of a transform, and otherwise ignores these settings. The input is set in that case
- * too, because one of Pulumi's own `transforms` can replace the ignored paths later.
+ * Keeps the UUID of a VM. If the user's transform sets `smbios`, the UUID is put into that input. Otherwise, changes of
+ * `smbios` are ignored. The input still gets the UUID then, because one of Pulumi's own `transforms` can replace the
+ * ignored paths later.
  */
 function keepingUuid(
   { name, props, opts }: Registration,

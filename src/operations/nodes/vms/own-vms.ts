@@ -1,6 +1,7 @@
 /**
- * Checks before each step of the engine that a VM is still ours, and records the VMs that a run creates or changes. The
- * plan has checked them too, but an update can take hours.
+ * Checks before Pulumi creates, changes or deletes a VM that its ID does not belong to someone else's guest. The
+ * program has checked that at its start too, but an update can take hours. After each change, this file updates the
+ * VM's record: its proven identity, disks and devices, which are stored in the stack's state.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -72,7 +73,9 @@ export class OwnVms implements NewVms {
     this.macAddresses = new Map(wanted.map(({ name, macAddress }) => [name, macAddress]));
   }
 
-  /** Returns the verdicts for the plan. */
+  /**
+   * Returns for each of the stack's VMs whether the guest with its ID is ours, for the checks at the start of a run.
+   */
   observe(inventory: Observation<Inventory>): Promise<ObservedVms<StackClaim>> {
     const sources = { api: this.api, inventory, cluster: async () => this.deployed };
     return observeOwnership(this.claims, { ...sources, writesRecords: !pulumi.runtime.isDryRun() });
@@ -89,7 +92,7 @@ export class OwnVms implements NewVms {
   /** Resolves when all VMs have been created or changed. Must be called after the last one is registered. */
   async recordsAtEnd(): Promise<VmRecords | string | undefined> {
     if (this.vms.length === 0 && !this.deployed.vmRecords?.revision) return undefined;
-    // The deletion guard stores nothing after a failure.
+    // Ignore a failed VM here, because the records are not stored after a failure anyway.
     await bestEffort(whenRegistered(this.vms));
     return afterUp(this.deployed.vmRecords && recordsAfterSuccess(this.deployed.vmRecords, this.stored));
   }
@@ -144,8 +147,8 @@ export class OwnVms implements NewVms {
   }
 
   /**
-   * The last check before a VM is deleted. The engine only calls the hooks that the state lists, so a hook that older
-   * states already have calls this method.
+   * The last check before a VM is deleted. It has no hook of its own: for a deletion, Pulumi only calls the hooks that
+   * the state lists, so a hook that older states already have calls this method.
    */
   requireDeletable(step: Step): Promise<void> {
     return this.require(step, step.oldOutputs, "deleted");
@@ -157,7 +160,7 @@ export class OwnVms implements NewVms {
     const owned = await this.judge(this.claims.filter(({ isStored }) => isStored));
     const verdicts = owned.map((vm) => stepVerdict(vm, types.vm, "deleted"));
     const rules = (this.deployed.resources?.() ?? []).filter(({ type }) => type === types.haRule);
-    // The hook of a rule that cannot be read refuses its deletion.
+    // Skip an HA rule that cannot be read. Its own hook refuses its deletion later.
     const seen = await Promise.all(rules.map((each) => observe(() => this.ruleProblem(each))));
     const ofRules = seen.map((each) => each.isKnown && each.value);
     const ofVms = verdicts.map((each) => (each.kind === "refused" ? each.text : undefined));
@@ -193,7 +196,10 @@ export class OwnVms implements NewVms {
     enforce(decided("vm-ownership", deletesVm ? refusedIf(await this.volumeProblem(vm, values)) : verdict));
   }
 
-  /** Any host can read an HA resource, and Proxmox VE deletes it with its VM. So it is ours if it has our comment. */
+  /**
+   * Returns whether a VM's HA resource has our comment. That proves ownership even if the VM cannot be read, because
+   * any host can read an HA resource, and Proxmox VE deletes it with its VM.
+   */
   private async hasOwnComment(vmId: number, host: string | undefined): Promise<boolean> {
     const path = `/cluster/ha/resources/vm:${vmId}`;
     const found = await observe(() => clientOf(this.api, host).call<{ comment?: string }>("GET", path));
@@ -226,7 +232,7 @@ export class OwnVms implements NewVms {
     const devices = this.kept.devices.get(name) ?? [];
     const evidence = { before, wanted, devices, stored: describedDisks(newOutputs), isImported };
     const read = config.isKnown ? recordOf(vm, config.value, evidence) : before;
-    // The recorded UUID can be the last copy of the key for the node's disks.
+    // Never overwrite a recorded UUID, because it can be the last copy of the key for the node's encrypted disks.
     const record = read && before?.uuid ? { ...read, uuid: before.uuid } : read;
     this.deployed = { ...this.deployed, vmRecords: { revision, vms: record ? { ...others, [name]: record } : others } };
   }

@@ -1,4 +1,4 @@
-/** Decides whether the engine may take a step on a VM ID. Pure functions. */
+/** Decides whether Pulumi may create, change or delete a resource, given who owns the guest with its VM ID. */
 import { correctionHint } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -18,8 +18,8 @@ export function stepVerdict(vm: OwnedVm, type: string, verb: Verb): Verdict {
   if (ownership.kind === "own") return allowed;
   if (ownership.kind === "unproven") return refusedIf(unprovenProblem(vm, verb === "deleted" ? verb : "changed"));
   if (ownership.kind === "unknown") {
-    // The plan has found the ID free in the provider's own list of guests, and a new node cannot already have another
-    // VM.
+    // Allow the creation for a new node. At the start of the run, the ID was free in the Pulumi provider's own list of
+    // guests, and a new node cannot already have another VM.
     if (createsVm && claim.isNew && !ownership.guest) return allowed;
     return unknown(`${refusal}, because VM ${vmId} cannot be identified: ${ownership.reason}`);
   }

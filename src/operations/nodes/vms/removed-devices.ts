@@ -1,4 +1,7 @@
-/** Names the devices that an update removes from a VM. `up` refuses the loss of a TPM. Pure functions. */
+/**
+ * Finds the devices that an update would remove from a VM, to refuse it or to warn. The loss of a TPM is refused
+ * elsewhere. Pure functions.
+ */
 
 import { settingsPlace } from "../../../config/command-name.ts";
 import type { Warning } from "../../../model/effects.ts";
@@ -18,7 +21,7 @@ import type { VmConfig } from "../../../proxmox/vms/vm-control.ts";
 import { restartingInputs } from "../../../proxmox/vms/vm-restarts.ts";
 import type { VmUpdate } from "./vm-update.ts";
 
-/** Returns the kinds of device that the provider writes again. */
+/** Returns the kinds of device whose input changes. Pulumi's Proxmox provider rewrites all devices of such a kind. */
 export function changedKinds({ old, next, isImported }: VmUpdate): DeviceKind[] {
   const changed = isImported ? [] : restartingInputs(old, next);
   return hardware.filter(({ input }) => changed.includes(input));
@@ -50,11 +53,11 @@ export function lostDeviceWarnings(node: string, update: VmUpdate): Warning[] {
     const hint = kind.setting ? `; to keep it, set it in the node's \`${kind.setting}\`` : "";
     return unwanted(kind).map((device) => device + hint);
   });
-  // A card that gets another bridge or VLAN stays.
+  // Only a surplus of network cards counts as a loss, because a card that gets another bridge or VLAN stays.
   const surplus = present(cards).length - inValues(cards, next).length;
   const ofCards =
     surplus > 0 && devicesDiffer(old.networkDevices, next.networkDevices) ? unwanted(cards).slice(-surplus) : [];
-  // `up` refuses to detach a disk that the state lacks.
+  // Only disks in the state can be lost, because `up` refuses to detach any other disk.
   const ofDisks = removedDisks(old, next).map(
     (disk) => `the disk ${disk.interface} (${disk.size} GiB on ${disk.datastoreId})`,
   );

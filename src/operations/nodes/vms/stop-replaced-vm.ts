@@ -1,6 +1,7 @@
 /**
- * Stops the VM of a node that is replaced. The provider cannot do that: it stops waiting at the moment when Proxmox VE cuts
- * the power of a slow guest, and fails. The guest is always slow, because Talos waits a minute to cordon its deleted node.
+ * Stops the VM of a node that is replaced. Pulumi's Proxmox provider cannot do that: it stops waiting at the moment
+ * when Proxmox VE cuts the power of a slow guest, and fails. The guest is always slow, because Talos waits a minute to
+ * cordon its deleted node.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmShutdown`);
  * siderolabs/talos, v1.14.1: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`waitForNodeCordoned`).
  */
@@ -18,9 +19,9 @@ export async function stopEmptied(
   { cluster, log }: Pick<OperationOptions, "cluster" | "log">,
 ): Promise<void> {
   const vms = new VmControl(api);
-  // A backup can have begun during the drain.
+  // Check the VM's lock again, because a backup can have begun during the drain.
   await requireUnlocked(api, await vms.locate({ vmId }), `${node.name} was not replaced`, log);
-  // A node that is replaced often does not answer, and has nothing left to drain.
+  // Discard the warning that Talos may drain first: a replaced node often does not answer, and has nothing to drain.
   const options = { tools: new ClusterTools(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
   await vms.disableAfterHaError({ vmId });
   if ((await stopVm(node, await vms.locate({ vmId }), options)) === "clean") return;

@@ -13,9 +13,10 @@ import { observeConfig } from "../../observed/vm-devices.ts";
 import { StorageQueue } from "./storage-queue.ts";
 
 /**
- * Must be called after all other hooks of VMs were added, because no hook runs after one has failed.
- * @returns the last step before a deletion. The engine only calls the hooks that the state has for a removed VM, so a hook
- * that every state has must run it
+ * Adds the hooks to all VMs. Must be called after all other hooks were added: a VM takes its turn in the last hook,
+ * because if a later hook failed, no hook would end the turn.
+ * @returns the last step before a deletion. For a removed VM, Pulumi only calls the hooks that the state lists, so the
+ * caller must run this step in a hook that every state has
  */
 export function registerStorageHooks(
   api: ProxmoxApi,
@@ -24,7 +25,7 @@ export function registerStorageHooks(
   const queue = new StorageQueue(api, storages);
   const [warn, report] = [hookLog("warn"), hookLog("info")];
   const create = resourceHook("storage-create", ({ urn, newInputs = {} }) =>
-    // The start of the VM needs no lock of a storage.
+    // End the turn once the VM exists and is unlocked, because its start needs no storage lock.
     queue.enter(urn, newInputs, async () => {
       const config = await observeConfig(api, addressOf(newInputs));
       return config.isKnown && !config.value.lock;
@@ -37,7 +38,7 @@ export function registerStorageHooks(
   const deleted = resourceHook("storage-deleted", async ({ urn, name, oldOutputs }) => {
     queue.leave(urn);
     const vm = addressOf(oldOutputs);
-    // The VM is deleted in any case, and a later creation names the volume that blocks it.
+    // Ignore a failed check: the VM is deleted in any case, and a later creation names a volume that blocks it.
     const left = await observe(() => undeletedVolumes(api, vm));
     if (left.isKnown && left.value.length > 0)
       warn(`Proxmox VE could not delete all volumes of ${name}; ${freeingHint(left.value, vm.host)}`);

@@ -1,6 +1,6 @@
 /**
  * Allows one VM at a time to create or delete volumes on a storage. Each volume takes the storage's lock, for which
- * Proxmox VE only waits ten seconds, and the provider does not repeat a failed task.
+ * Proxmox VE only waits ten seconds, and Pulumi's provider does not repeat a failed task.
  * Source: github.com/proxmox/pve-storage, src/PVE/Storage/Plugin.pm (`cluster_lock_storage`).
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { throwIfStopped } from "../../../util/run-tool.ts";
 import { Lock } from "../../guards/lock.ts";
 
 const pollMs = 1000;
-/** Limits how long a VM holds its storage locks if no hook releases them, as when the engine refuses the step. */
+/** Limits how long a VM holds its storage locks if no hook releases them, as when Pulumi refuses the step. */
 const maxPolls = 300;
 
 export class StorageQueue {

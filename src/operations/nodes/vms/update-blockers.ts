@@ -51,7 +51,8 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
   const refresh = `${cliWithoutStack("pulumi")} refresh -s ${update.stack}`;
   const moved = isImported ? [] : movedVolumes(old, next);
   const snapshots = (action: string) => async () => snapshotProblem(vm, await snapshotsOf(api, vm), action);
-  // Proxmox VE has no preconditions for a VM during its backup. `up` checks after it has waited.
+  // Skip the migration check during a backup, when Proxmox VE reports no preconditions. `up` checks them after it has
+  // waited for the backup.
   const migrates = old.nodeName !== next.nodeName && old.started !== false && !lock;
   const removesDisk = !isImported && removedDisks(old, next).length > 0;
   const losesDrive = removesDisk || moved.includes(cloudInit) || (isEmptied(next) && !isEmptied(old));
@@ -105,11 +106,15 @@ function cardProblem({ next }: VmUpdate, config: VmConfig): string | undefined {
   );
 }
 
-/** The provider stops the VM and deletes its cloud-init drive before it creates the new one. */
+/**
+ * Returns why the cloud-init drive cannot move to another storage. This is checked first, because the provider stops
+ * the VM and deletes the old drive before it creates the new one.
+ */
 async function driveProblem(api: Api, { stack, old, next }: VmUpdate, config: VmConfig): Promise<string | undefined> {
   const { vmId, host } = addressOf(next);
   const storage = storagesOf(next).get(cloudInit) ?? "";
-  // The program does not see the refresh of its own run, nor the storage that a transform sets.
+  // The inputs lack the drive's format if the program did not know of the move: it sees neither the refresh of its own
+  // run, nor a storage that a Pulumi transform sets.
   if (!driveFormatOf(next) && (driveFormatOf(old) ?? "raw") !== "raw") {
     return `its cloud-init drive would keep the format ${driveFormatOf(old)}, which ${storage} can refuse; run \`${orrery(`up ${stack} --refresh`)}\`, or if a transform moves the drive, set \`initialization.fileFormat\` to raw for one \`up\``;
   }

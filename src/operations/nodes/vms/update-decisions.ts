@@ -24,25 +24,26 @@ export type Site = Parameters<typeof migrationProblem>[2];
 interface Whereabouts {
   /** The deployed node, with the current host of its VM; undefined if the state lacks the node. */
   deployed: ObservedNode | undefined;
-  /** True if the stored host and the planned one have different endpoints. */
+  /** True if the stored host and the planned host have different Proxmox VE API endpoints. */
   isAtOtherEndpoint: boolean;
 }
 
-/** Returns why the provider cannot update the VM from its stored state. @param inputs of the previous update */
+/** Returns why Pulumi's provider cannot update the VM from its stored state. @param inputs of the previous update */
 export function stateRejection(
   inputs: VmValues | undefined,
   { stack, old, isImported }: VmUpdate,
   { deployed, isAtOtherEndpoint }: Whereabouts,
 ): Rejection | undefined {
-  // No plan moves a VM to a host with another API endpoint, but the plan does not know the result of `pulumi up
-  // --refresh`.
+  // Orrery never plans a move to a host with another API endpoint. So the stored host is wrong: it comes from
+  // `pulumi up --refresh`, whose result the program does not see.
   if (isAtOtherEndpoint) {
     const reason = `a refresh at a former endpoint has mistaken the VM "${old.name}" on ${old.nodeName} for it; ${correctionHint(stack)}`;
     return { part: "VM", reason };
   }
   const obstacle = obstacleOf(deployed, stack);
   if (obstacle) return { part: "VM", reason: obstacle };
-  // A failed move stores its planned values with the previous inputs. The gate would wait for the node that is off.
+  // After a failed storage move, the state has the planned outputs with the previous inputs. If the VM was left off,
+  // refuse, because the health checks would wait for its node.
   const isLeftOff = old.started !== false && deployed?.live?.isRunning === false;
   if (!isLeftOff || isImported || movedVolumes(inputs, old).length === 0) return undefined;
   const reason = `its VM is off after an unfinished move to another storage; run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` first`;
@@ -78,7 +79,7 @@ export function removedDataDisks({ old, next, isImported }: VmUpdate): string[] 
 
 /**
  * Returns the effect of a VM update on its node. The provider restarts VMs with changed hardware if it is allowed to. A
- * guest can crash when it moves to a host with another CPU.
+ * live migration counts too, because a guest can crash when it moves to a host with another CPU.
  */
 export function effectOf(inputs: unknown, update: VmUpdate): "restarts" | "loses its network" | "moves" | undefined {
   const { old, next } = update;
@@ -106,7 +107,8 @@ export function describeWithoutRestart(inputs: unknown, update: VmUpdate): strin
 
 /** Returns whether an update changes hardware that needs a restart. */
 function changesHardware(inputs: unknown, { old, next, config, isImported }: VmUpdate): boolean {
-  // The inputs of an import lack the provider's defaults, and most of its hardware is ignored.
+  // Imported VMs have their own comparison: their inputs lack the provider's defaults, and most of their hardware is
+  // ignored.
   if (isImported && next.rebootAfterUpdate !== true) return hardwareIsOutdated(old, next);
   const actual = config.isKnown && devicesDiffer(old.disks, next.disks) ? config.value : undefined;
   return hardwareDiffers(inputs, next) || restartingInputs(old, next, actual).length > 0;

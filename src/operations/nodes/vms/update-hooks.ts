@@ -1,6 +1,7 @@
 /**
  * Hooks for updates of VMs: disks only change while no volumes of pods are attached, and one node at a time restarts or
- * loses its network. Other changes are not delayed.
+ * loses its network. Other changes are not delayed. A gate is a check, with a drain if needed, that a node enters
+ * before its change and leaves after it.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -56,7 +57,7 @@ export interface VmOperations {
 export interface VmGates {
   /** Runs a hook's work as a step of the rollout, which can take the cluster lock. */
   step: (work: (operations: VmOperations) => Promise<void>) => Promise<void>;
-  /** Must be called after a failure of the provider. */
+  /** Ends the rollout, which releases the cluster lock. Must be called after Pulumi's Proxmox provider has failed. */
   end: () => Promise<void>;
   /** Returns whether a change of its disks can drain a node; undefined if that is unknown. */
   drainsForDisks: (node: string) => Promise<boolean | undefined>;
@@ -69,16 +70,16 @@ export interface VmGates {
   isImported: (node: string) => boolean;
   /** Returns a node with the current host of its VM; undefined if the state lacks it. */
   deployedNode: (node: string) => ObservedNode | undefined;
-  /** Returns the record of a node's VM; undefined if it has none yet. */
+  /** Returns the identity, disks and devices that Orrery has stored for a node's VM; undefined if it has none yet. */
   recordOf: (node: string) => VmRecord | undefined;
   /** Returns the inputs of a VM that the provider ignores in this run, because it has devices that were added by hand. */
   keptInputs: (node: string) => readonly string[];
-  /** Names the removed disks whose volumes are deleted. */
+  /** The user's `allowDataLoss`. A removed disk's volume is only deleted if it is listed, as `<node>/<interface>`. */
   allowDataLoss: readonly string[];
   diskEncryption: DiskEncryption;
   /** Asks the node and Ceph whether they use the disks that an update detaches. */
   diskUse: (removal: DiskRemoval) => Promise<DiskUse[]>;
-  /** Returns whether two hosts have different endpoints. */
+  /** Returns whether two hosts have different Proxmox VE API endpoints. */
   areSeparate: (hosts: string[]) => boolean;
   site: Site;
   drives: VmDrives;
@@ -130,7 +131,8 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     try {
       const effect = effectOf(oldInputs, update);
       if (effect) {
-        // A backup can begin while other nodes change, or during the drain.
+        // Check the VM's lock again after each wait, because a backup can begin while other nodes change, or during the
+        // drain.
         const release = await interruptions.acquire();
         exits.push(async () => release());
         await unlocked();
@@ -162,7 +164,7 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
   const before = resourceHook(`${name}-disks`, (args) => step((operations) => enter(asKept(args, gates), operations)));
   withPreflight(before, (step) => earlyVerdict(asKept(step, gates), gates));
   const after = resourceHook(`${name}-disks-changed`, (args) => step(() => finish(asKept(args, gates))));
-  // No other hook runs after a failed update.
+  // No other hook runs after a failed update, so this one leaves the gates and ends the rollout.
   const failed = new pulumi.ErrorHook(
     `${name}-disks-failed`,
     aboutThisStack(async ({ name: node }) => {
@@ -179,8 +181,8 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
 }
 
 /**
- * Returns a step in which the kept devices do not change. The engine passes the previous inputs for them, which can
- * lack devices that the VM has.
+ * Returns the hook's arguments with the VM's actual values for all ignored inputs (`keptInputs`), so that these don't
+ * look changed. Pulumi passes the previous inputs for them, which can lack devices that the VM has.
  */
 function asKept<Args extends Step & { newOutputs?: VmValues }>(step: Args, gates: VmGates): Args {
   const actual = step.newOutputs ?? step.oldOutputs ?? {};
@@ -198,12 +200,12 @@ function verdictOn(refusal: string, rejection: Rejection | undefined): Verdict {
 }
 
 /**
- * Checks a VM update in the preflight. A run that erases a VM's system disk changes nothing else, so the hook of that
- * VM refuses early enough.
+ * Checks a VM update before `up` changes anything. Skips an update that erases the VM's system disk: such a run changes
+ * nothing else, so the hook of that VM refuses early enough.
  */
 async function earlyVerdict(step: Step, gates: VmGates): Promise<Verdict> {
   const { name, oldOutputs = {}, newInputs = {} } = step;
-  // Other outputs that the inputs lack can be defaults of the provider.
+  // Only a TPM that the inputs lack counts as removed. Other such outputs can be defaults of the provider.
   const removable = { tpmState: oldOutputs.tpmState };
   const changes = [...changedVmValues(oldOutputs, newInputs, removable), ...removedDisks(oldOutputs, newInputs)];
   if (changes.length === 0 || isEmptied(newInputs)) return allowed;
@@ -237,8 +239,9 @@ async function updateOf({ name, oldOutputs, newInputs = {} }: Step, gates: VmGat
 }
 
 /**
- * Returns what the drive of a VM contains, which the state does not know, and what an update needs instead: the boot image
- * for an empty system disk, and none for the migration of an installed node. Undefined if the drive does not matter.
+ * Returns the image in a VM's CD drive (`found`), which the state does not know, and the image that the update needs
+ * instead (`needed`): the boot image for an empty system disk, and no image for the migration of an installed node.
+ * Undefined if the drive does not matter.
  */
 async function driveFor(node: string, old: VmValues, next: VmValues, { drives, bootImageOn, deployedNode }: VmGates) {
   const vm = addressOf(old);
@@ -272,7 +275,7 @@ async function rejectionOf(
   return reason ? { part: "VM", reason } : undefined;
 }
 
-/** Refuses to remove a disk in use. The plan's guard has the same check, but `--target` can bypass it. */
+/** Refuses to remove a disk in use. The program checks the same at its start, but `--target` can bypass that check. */
 async function usedDisk(node: string, update: VmUpdate, gates: VmGates): Promise<Rejection | undefined> {
   const interfaces = removedDataDisks(update);
   if (interfaces.length === 0) return undefined;

@@ -11,10 +11,13 @@ export interface VmUpdate {
   old: VmValues;
   next: VmValues;
   config: Observation<VmConfig>;
-  /** Whether the provider leaves its devices and volumes alone. */
+  /** Whether the VM was imported from another tool. Pulumi then leaves its devices and volumes alone. */
   isImported: boolean;
   /** The disk encryption of the VM's cluster. @default none */
   diskEncryption?: DiskEncryption;
-  /** The disks and devices that Orrery owns. Until the disks are recorded, the disks in the state count as owned. */
+  /**
+   * The disks and devices that Orrery has stored as its own. Until it has stored the disks, all disks of the VM's
+   * Pulumi resource count as its own.
+   */
   record: Pick<VmRecord, "spareVolumes" | "devices"> & { disks: readonly RecordedDisk[] };
 }
