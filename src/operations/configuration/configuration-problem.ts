@@ -92,8 +92,8 @@ function encryptedVolumes(configuration: string): Map<string, boolean> {
 }
 
 /**
- * Rejects the removal of a user volume, or another name, type or file system. Talos keeps its data but no longer mounts it, and
- * pods would start with an empty folder in its place.
+ * Rejects the removal of a user volume, or another name, type or file system. Talos keeps its data but no longer mounts
+ * it, and pods would start with an empty folder in its place.
  * Source: github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/block/internal/volumes/format.go
  * ("filesystem type mismatch").
  */

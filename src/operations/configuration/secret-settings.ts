@@ -1,4 +1,6 @@
-/** Decides which values of a machine configuration can be secrets. A preview hides them, and an import encrypts them. */
+/**
+ * Decides which values of a machine configuration can be secrets. A preview hides them, and an import encrypts them.
+ */
 import { canContainSecret, endsWithSecretName, mentionsSecret } from "../../config/secret-names.ts";
 import { isPlainSecret, redacted } from "../../config/secret-text.ts";
 

@@ -4,8 +4,8 @@ import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 type Network = Partial<Record<"podSubnets" | "serviceSubnets", string[]>>;
 
 /**
- * Rejects other ranges of pods and services for a running cluster. The controller manager would not start, because nodes
- * have addresses outside of its range, and pods could not reach the DNS service at its previous address.
+ * Rejects other ranges of pods and services for a running cluster. The controller manager would not start, because
+ * nodes have addresses outside of its range, and pods could not reach the DNS service at its previous address.
  * Source: github.com/kubernetes/kubernetes, pkg/controller/nodeipam/ipam/range_allocator.go (`NewCIDRRangeAllocator`).
  * @returns undefined if a node keeps all ranges
  */

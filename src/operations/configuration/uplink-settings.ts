@@ -26,7 +26,10 @@ export function changedUplinkKeys(running: string, next: string): string[] {
   return Object.keys(after).filter((key) => !isDeepStrictEqual(before[key], after[key]));
 }
 
-/** Returns whether a node gets other mirrors or another proxy, so that it may no longer need the servers that it pulls from. */
+/**
+ * Returns whether a node gets other mirrors or another proxy, so that it may no longer need the servers that it pulls
+ * from.
+ */
 export function changesRegistryAccess(running: string, next: string): boolean {
   const proxiesOf = (text: string) =>
     foldedDocumentsOf(text)

@@ -1,7 +1,8 @@
 /**
  * Finds volumes that a configuration enlarges. Talos only grows a partition at a boot, if it has `grow`, and into the
  * space directly behind it.
- * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block (volume_manager.go, grow.go).
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block (volume_manager.go,
+ * grow.go).
  */
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import type { Plain } from "../../talos/config/patches/stack-patches.ts";

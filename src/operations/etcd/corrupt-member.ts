@@ -1,7 +1,7 @@
 /**
  * Ends the alarm CORRUPT by removing the member that it names.
- * Source: github.com/etcd-io/etcd, v3.7.1: server/etcdserver/corrupt.go (`CompactHashCheck` names the members whose data
- * differs from that of the majority, and no member if there is no majority).
+ * Source: github.com/etcd-io/etcd, v3.7.1: server/etcdserver/corrupt.go (`CompactHashCheck` names the members whose
+ * data differs from that of the majority, and no member if there is no majority).
  */
 
 import { shortName } from "../../model/node-names.ts";

@@ -1,8 +1,9 @@
 /**
- * Describes etcd learners and their repair. Talos only promotes a member for ten minutes, and only in the start of etcd that
- * has added it. After that, or after a reboot, the node must join again without its data.
+ * Describes etcd learners and their repair. Talos only promotes a member for ten minutes, and only in the start of etcd
+ * that has added it. After that, or after a reboot, the node must join again without its data.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/etcd.go (`PreFunc`,
- * `promoteMember`); github.com/etcd-io/etcd, v3.7.1: server/etcdserver/api/membership/cluster_opts.go (one learner at a time).
+ * `promoteMember`); github.com/etcd-io/etcd, v3.7.1: server/etcdserver/api/membership/cluster_opts.go (one learner at a
+ * time).
  */
 import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
@@ -26,7 +27,10 @@ export function learnerHint(node: string, cluster?: string): string {
   return withRule(node, repair);
 }
 
-/** Like {@link learnerHint} for a first `up`, in which `replace` cannot run yet. Talos removes the old member when it joins. */
+/**
+ * Like {@link learnerHint} for a first `up`, in which `replace` cannot run yet. Talos removes the old member when it
+ * joins.
+ */
 export async function firstLearnerHint(node: NodeAddress, talosctl: Talosctl): Promise<string> {
   const configuration = await observe(() => talosctl.machineConfiguration(node));
   const label = configuration.isKnown ? etcdPartition(documentsOf(configuration.value)) : "EPHEMERAL";

@@ -3,11 +3,10 @@
  * any disk changes, Pulumi's Proxmox provider detaches all disks that are not in its arguments from the running VM, and
  * treats an attached volume as a new disk with the same interface. After the drain, the plugin has moved the volumes
  * with the pods.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`) and disk/disk.go
- * (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
- * (`attachVolume`).
- * Ignoring `disks` would prevent growing them. Passing the volumes to the provider would still detach one that is
- * attached between the preview and the update.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`) and
+ * disk/disk.go (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
+ * (`attachVolume`). Ignoring `disks` would prevent growing them. Passing the volumes to the provider would still detach
+ * one that is attached between the preview and the update.
  */
 
 import { cli } from "../../config/command-name.ts";

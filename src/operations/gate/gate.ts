@@ -1,7 +1,7 @@
 /**
  * Gate for all changes to running nodes, including upgrades. The program changes one node after another, and the gate
- * decides whether the next change can start. If the state of the cluster is unknown, it rejects the change. A drain takes
- * minutes, so the gate decides again after it.
+ * decides whether the next change can start. If the state of the cluster is unknown, it rejects the change. A drain
+ * takes minutes, so the gate decides again after it.
  */
 
 import { messageOf } from "../../model/message.ts";

@@ -1,5 +1,6 @@
 /**
- * Interprets the disruption budgets that operators manage. Some are exhausted in a healthy cluster, and some protect data.
+ * Interprets the disruption budgets that operators manage. Some are exhausted in a healthy cluster, and some protect
+ * data.
  * Source: github.com/cloudnative-pg/cloudnative-pg: pkg/specs/poddisruptionbudget.go, internal/controller/replicas.go
  * (`setPrimaryOnSchedulableNode`); github.com/rook/rook: pkg/operator/ceph/disruption/clusterdisruption/osd.go;
  * github.com/longhorn/longhorn-manager: controller/kubernetes_pdb_controller.go.

@@ -27,7 +27,9 @@ interface PendingVm extends VmAddress {
   danger?: string;
 }
 
-/** Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart. */
+/**
+ * Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart.
+ */
 const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpci|net|scsi|usb)\d+)$/;
 
 /**

@@ -2,8 +2,8 @@
  * Stops a node without a drain. Proxmox VE prefers the guest agent for a shutdown, and Talos then drains the node for
  * up to five minutes before it stops any pod. Only a forced request and the power button skip that. A later shutdown
  * request replaces an earlier one, so a node only gets one request.
- * Source: github.com/siderolabs/talos, v1.13.9: internal/app/poweroff/main.go, and v1alpha1_sequencer.go (`Shutdown`) and
- * v1alpha1_controller.go in internal/app/machined/pkg/runtime/v1alpha1.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/app/poweroff/main.go, and v1alpha1_sequencer.go (`Shutdown`)
+ * and v1alpha1_controller.go in internal/app/machined/pkg/runtime/v1alpha1.
  */
 
 import { messageOf } from "../../model/message.ts";

@@ -1,7 +1,7 @@
 /**
- * Tries new gateways, DNS servers and NTP servers on a node before it stores them. A node without them stays healthy until
- * its next pull or boot, so no health check would stop the rollout. In the mode `try`, Talos only keeps a configuration in
- * memory, and returns to the previous one after a timeout, unless it gets another one.
+ * Tries new gateways, DNS servers and NTP servers on a node before it stores them. A node without them stays healthy
+ * until its next pull or boot, so no health check would stop the rollout. In the mode `try`, Talos only keeps a
+ * configuration in memory, and returns to the previous one after a timeout, unless it gets another one.
  * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_server.go (`ApplyConfiguration`).
  */
 
@@ -93,7 +93,8 @@ export class UplinkTrial {
   }
 
   /**
-   * Waits until Talos has undone the trial of an interrupted run, whose settings would look as if they had been checked.
+   * Waits until Talos has undone the trial of an interrupted run, whose settings would look as if they had been
+   * checked.
    * @returns the configuration of the node after that
    * @throws Error if the trial does not end. Up to Talos 1.13, the dry run of a preview stops its timer
    */

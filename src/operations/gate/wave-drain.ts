@@ -8,8 +8,8 @@ import { cordonFor } from "./drain.ts";
 import { type DrainOptions, evictPods } from "./evict-pods.ts";
 
 /**
- * Drains the nodes of a rollout. Disruption budgets can allow fewer absent nodes than the rollout: a node that cannot be
- * drained together with others is drained again when they are back.
+ * Drains the nodes of a rollout. Disruption budgets can allow fewer absent nodes than the rollout: a node that cannot
+ * be drained together with others is drained again when they are back.
  */
 export class WaveDrain {
   private readonly options: DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "progress">;

@@ -30,7 +30,10 @@ export async function findBroken(nodes: GateNode[], { kubectl }: Tools): Promise
   return nodes.filter(({ name }) => names.includes(name));
 }
 
-/** Returns the only control plane of a cluster if its API server is down. Talos must confirm that, because the network can also be the cause. */
+/**
+ * Returns the only control plane of a cluster if its API server is down. Talos must confirm that, because the network
+ * can also be the cause.
+ */
 export async function findWithoutApi(
   { cluster, progress }: Pick<OperationOptions, "cluster" | "progress">,
   { kubectl, talosctl }: Tools,

@@ -21,7 +21,9 @@ import { type Etcd, reasonsAgainstAbsence } from "./quorum.ts";
 /** The change that waits for the decision. */
 export interface Request {
   node: GateNode;
-  /** Whether the node stops running pods or loses its network. If not, it only gets new settings, which can go wrong. */
+  /**
+   * Whether the node stops running pods or loses its network. If not, it only gets new settings, which can go wrong.
+   */
   interrupts: boolean;
   /** Whether the user has asked to restart the node's VM, with `reboot --power-cycle`. */
   cutsPower: boolean;
@@ -115,7 +117,8 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // With `requireReady: false`, the user says that the change repairs the only control plane node, whose etcd is down.
+      // With `requireReady: false`, the user says that the change repairs the only control plane node, whose etcd is
+      // down.
       applies: !requireReady && isOnlyControlPlane && etcdIsDown,
       proof: [],
       needsQuorum: false,

@@ -14,7 +14,8 @@ import { listAt, settingAt } from "../../talos/config/patches/stack-patches.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
 /**
- * Returns the name of the control plane that has the address of the endpoint, or the VIP behind it; undefined if none is known to have it.
+ * Returns the name of the control plane that has the address of the endpoint, or the VIP behind it; undefined if none
+ * is known to have it.
  * @param endpoint such as `https://[fd00:102::10]:6443`
  */
 export async function vipHolder(

@@ -49,7 +49,8 @@ export function waitingFor(
 
 /**
  * Diagnoses the nodes that the unmet conditions name.
- * @param otherwise the nodes to diagnose if they name none, for example because Kubernetes does not answer. @default all
+ * @param otherwise the nodes to diagnose if they name none, for example because Kubernetes does not answer.
+ * @default all
  */
 export function ofNodes(
   nodes: NodeAddress[],

@@ -2,8 +2,8 @@
  * Makes Longhorn accept the disks of reinstalled nodes, by clearing the disk UUIDs in its node objects. Longhorn keeps
  * each UUID, even of a deleted node, and rejects a folder with another UUID. Without a stored UUID, it takes the UUID
  * from the folder, so a disk that was kept also keeps its replicas.
- * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/node_controller.go (`findNotReadyAndReadyDiskMaps`),
- * webhook/resources/node/validator.go (`Delete`).
+ * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/node_controller.go
+ * (`findNotReadyAndReadyDiskMaps`), webhook/resources/node/validator.go (`Delete`).
  */
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";

@@ -1,7 +1,8 @@
 /**
  * Resets a bare-metal node to maintenance mode for `replace`; `Rejoin` installs it afterwards. Each step follows from
  * what the machines report, so the same command continues after an interruption.
- * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/cmd/talos/reset.go (without `--reboot`, a machine shuts down).
+ * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/cmd/talos/reset.go (without `--reboot`, a machine shuts
+ * down).
  */
 
 import { cli } from "../../config/command-name.ts";

@@ -462,7 +462,7 @@ export class NodeHooks {
 
   private async leave({ name: node, oldInputs }: pulumi.ResourceHookArgs): Promise<void> {
     const { vmId, live, foundAt, bootAddresses: [first = ""] = [] } = this.args.deployed.nodes.get(node) ?? {};
-    // If the node has waited for its host, the stored inputs are a VM's and lack `node`, so use its boot address.
+    // Use the VM's cloud-init address if the stored inputs lack `node`, as when the VM has waited for its host.
     const { node: stored = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
     const address = foundAt ?? stored;
     // Refuse a replacement of the VM here. The VM's own hook would refuse after the configuration is deleted, and the

@@ -151,7 +151,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     return done;
   }
 
-  /** Configures the empty machines of a cluster without etcd, because a snapshot can only be restored on configured ones. */
+  /**
+   * Configures the empty machines of a cluster without etcd, because a snapshot can only be restored on configured
+   * ones.
+   */
   prepareRestore(): Promise<void> {
     const { cluster, created } = this.options;
     // Wait for all control plane nodes, because an interrupted run can have created a VM that still boots.
@@ -386,7 +389,9 @@ export class Rejoin extends Operation<RejoinOptions> {
     return bootImages.findIdle(node.name, seconds);
   }
 
-  /** Starts the boot image in a VM that has lost its system, and waits until it answers. Returns false for other nodes. */
+  /**
+   * Starts the boot image in a VM that has lost its system, and waits until it answers. Returns false for other nodes.
+   */
   private async bootIfIdle(node: GateNode, tools: Tools): Promise<boolean> {
     const { bootImages, cluster, healthTimeoutSeconds, log } = this.options;
     const vm = await this.idleVm(node, tools, idleSeconds.update);

@@ -97,7 +97,8 @@ export class Repairs {
    * Must be called before a repair. Unless a hook has already run, changes the marker resource to find out whether this
    * is an update.
    * @param nodes that the repair changes. @default it can change any node
-   * @throws NoUpdate in a destroy, a refresh, and an update that leaves out one of these nodes or targets other resources
+   * @throws NoUpdate in a destroy, a refresh, and an update that leaves out one of these nodes or targets other
+   * resources
    */
   async requireUpdate(nodes: readonly string[] = [...this.spared]): Promise<void> {
     const spared = nodes.filter((node) => this.spared.has(node));

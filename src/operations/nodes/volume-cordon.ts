@@ -1,6 +1,6 @@
 /**
- * Keeps pods off a new node until its user volumes are ready. The node is ready without them, and pods would write to the
- * system disk instead. Longhorn's DaemonSet ignores the cordon, but Longhorn puts no replica on such a node.
+ * Keeps pods off a new node until its user volumes are ready. The node is ready without them, and pods would write to
+ * the system disk instead. Longhorn's DaemonSet ignores the cordon, but Longhorn puts no replica on such a node.
  */
 
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";

@@ -8,8 +8,8 @@
  * - The label `kubernetes.io/os`, which is the node selector of DaemonSets that tolerate an unreachable node.
  * - The pods of DaemonSets. Even a terminating one uses up `maxUnavailable`, and so stops a rolling update and Helm.
  * - Its addresses and mirror pods, from which `talosctl upgrade-k8s` takes the nodes and their lowest version.
- * Source: github.com/kubernetes/kubernetes, pkg/controller/daemon/update.go (`rollingUpdate`); github.com/siderolabs/talos,
- * v1.14.1: pkg/kubernetes/kubernetes.go (`NodeIPs`) and pkg/cluster/kubernetes/detect.go.
+ * Source: github.com/kubernetes/kubernetes, pkg/controller/daemon/update.go (`rollingUpdate`);
+ * github.com/siderolabs/talos, v1.14.1: pkg/kubernetes/kubernetes.go (`NodeIPs`) and pkg/cluster/kubernetes/detect.go.
  */
 
 import { observe } from "../../model/observation.ts";

@@ -16,8 +16,8 @@ export type ReturnObstacle =
   { kind: "silent" } | { kind: "authority"; api: Api } | { kind: "versions"; running: Versions };
 
 /**
- * Returns why an offline node cannot rejoin its cluster. An empty machine has no obstacle, because `Rejoin` installs it.
- * `Rejoin` also finds a control plane with data from before a restore of etcd.
+ * Returns why an offline node cannot rejoin its cluster. An empty machine has no obstacle, because `Rejoin` installs
+ * it. `Rejoin` also finds a control plane with data from before a restore of etcd.
  * @param timeoutSeconds time for the machine to boot
  */
 export function returnObstacle(

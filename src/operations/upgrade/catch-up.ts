@@ -30,7 +30,10 @@ export interface PlannedSystems {
   isRefreshed: boolean;
   /** Why no node can be upgraded now. @default they can */
   obstacle?: string;
-  /** Whether the run only records, removes or installs nodes, so that the upgrade's resource does nothing. @default false */
+  /**
+   * Whether the run only records, removes or installs nodes, so that the upgrade's resource does nothing.
+   * @default false
+   */
   startsNoUpgrade?: boolean;
 }
 
@@ -157,7 +160,9 @@ export class CatchUp extends Operation<CatchUpOptions> {
       throw new RunError(`not all new nodes run their planned system: ${this.unfinished.join("; ")}`);
   }
 
-  /** Returns the new nodes in Kubernetes whose machines can have kept a system. They can have joined after `earlier`. */
+  /**
+   * Returns the new nodes in Kubernetes whose machines can have kept a system. They can have joined after `earlier`.
+   */
   private async findJoined(
     earlier: readonly KubernetesNode[],
   ): Promise<{ seen: readonly KubernetesNode[]; joined: GateNode[] }> {

@@ -20,7 +20,9 @@ function hasExtensionFile(configuration: string): boolean {
   return documentsOf(configuration).some(isFile);
 }
 
-/** Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts. */
+/**
+ * Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts.
+ */
 export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl, write }: Tools): Promise<void> {
   if (!hasExtensionFile(next) || !talosHas(await talosctl.version(node), "multipathFile")) return;
   const running = await talosctl.machineConfiguration(node);

@@ -58,7 +58,8 @@ export async function upgradeKubernetes(talosctl: Talosctl, upgrade: KubernetesU
 
 async function runOnce(talosctl: Talosctl, node: NodeAddress, version: string, options: RunOptions): Promise<void> {
   const args = ["upgrade-k8s", "--to", version, "--with-docs=false", "--with-examples=false"];
-  // Since 1.13, talosctl deletes what Talos once created and no longer requires, such as a CoreDNS that an add-on now owns.
+  // Since 1.13, talosctl deletes what Talos once created and no longer requires, such as a CoreDNS that an add-on now
+  // owns.
   const noPrune = "--manifests-no-prune";
   let answer = await talosctl.tryCall(node, [...args, noPrune], options);
   if (lacksFlag(answer, noPrune)) answer = await talosctl.tryCall(node, args, options);

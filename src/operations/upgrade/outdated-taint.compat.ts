@@ -1,6 +1,7 @@
 /**
- * Removes the taint that Orrery 1.3 gave to nodes that waited for their upgrade. An interrupted upgrade can have left it.
- * It must not stay, because Rook neither creates nor updates OSDs on a node with any taint that it does not tolerate.
+ * Removes the taint that Orrery 1.3 gave to nodes that waited for their upgrade. An interrupted upgrade can have left
+ * it. It must not stay, because Rook neither creates nor updates OSDs on a node with any taint that it does not
+ * tolerate.
  * Source: github.com/rook/rook, v1.19.8: pkg/operator/k8sutil/node.go (`NodeIsTolerable`).
  */
 

@@ -61,7 +61,9 @@ export interface SurveyOptions extends Pick<OperationOptions, "cluster" | "machi
   canaries?: Canaries;
   /** Whether an earlier run had canaries. @default false */
   hadCanaries?: boolean;
-  /** Nodes that have just joined with the Talos that was on their disks. They can get an older version. @default none */
+  /**
+   * Nodes that have just joined with the Talos that was on their disks. They can get an older version. @default none
+   */
   reused?: readonly string[];
   /** @default the content of the next systems is unknown */
   systems?: PlannedSystems;

@@ -3,11 +3,12 @@
  * gate: the health check and drain in `gate/gate.ts`.
  *
  * From Talos 1.13 on, a node writes the new system while it still runs pods, and is only drained for the reboot. The
- * written system cannot be withdrawn, and with GRUB a second write replaces the system to fall back to. Therefore the node
- * gets a mark in Kubernetes, which later runs read.
+ * written system cannot be withdrawn, and with GRUB a second write replaces the system to fall back to. Therefore the
+ * node gets a mark in Kubernetes, which later runs read.
  *
- * Each node boots through its firmware. With kexec, a system that the firmware or the boot loader cannot start would pass
- * all health checks, and only fail at the next power cut. That also depends on the disk and NVRAM of each machine, even a VM.
+ * Each node boots through its firmware. With kexec, a system that the firmware or the boot loader cannot start would
+ * pass all health checks, and only fail at the next power cut. That also depends on the disk and NVRAM of each machine,
+ * even a VM.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/lifecycle, and bootloader/grub (`flip`) of machined.
  */
 

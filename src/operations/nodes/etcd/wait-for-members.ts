@@ -1,4 +1,6 @@
-/** Waits for control planes that join a running cluster. Until they vote, etcd tolerates fewer failures than planned. */
+/**
+ * Waits for control planes that join a running cluster. Until they vote, etcd tolerates fewer failures than planned.
+ */
 
 import { observe } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../clients/cluster-nodes.ts";

@@ -79,7 +79,9 @@ function listed(candidates: readonly { key: string; volume: string }[]): string 
   return candidates.map(({ key, volume }) => `${key} (${volume})`).join(" or ");
 }
 
-/** Returns why the provider would act on outdated values: it compares the inputs with its state, and not with the VM. */
+/**
+ * Returns why the provider would act on outdated values: it compares the inputs with its state, and not with the VM.
+ */
 export function staleDiskProblem(
   { old, next, record }: VmUpdate,
   config: VmConfig,

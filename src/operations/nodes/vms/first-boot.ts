@@ -53,7 +53,8 @@ export class FirstBoots {
   }
 
   /**
-   * Must be called before a node gets its first configuration. Resets its VM once, if this run has created or emptied it.
+   * Must be called before a node gets its first configuration. Resets its VM once, if this run has created or emptied
+   * it.
    * @throws RunError if Talos does not answer in time
    */
   require(node: NodeAddress): Promise<void> {

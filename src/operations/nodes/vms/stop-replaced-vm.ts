@@ -3,7 +3,8 @@
  * when Proxmox VE cuts the power of a slow guest, and fails. The guest is always slow, because Talos waits a minute to
  * cordon its deleted node.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmShutdown`);
- * siderolabs/talos, v1.14.1: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`waitForNodeCordoned`).
+ * siderolabs/talos, v1.14.1: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go
+ * (`waitForNodeCordoned`).
  */
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { shutdownSeconds, VmControl } from "../../../proxmox/vms/vm-control.ts";

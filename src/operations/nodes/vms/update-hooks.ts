@@ -72,7 +72,9 @@ export interface VmGates {
   deployedNode: (node: string) => ObservedNode | undefined;
   /** Returns the identity, disks and devices that Orrery has stored for a node's VM; undefined if it has none yet. */
   recordOf: (node: string) => VmRecord | undefined;
-  /** Returns the inputs of a VM that the provider ignores in this run, because it has devices that were added by hand. */
+  /**
+   * Returns the inputs of a VM that the provider ignores in this run, because it has devices that were added by hand.
+   */
   keptInputs: (node: string) => readonly string[];
   /** The user's `allowDataLoss`. A removed disk's volume is only deleted if it is listed, as `<node>/<interface>`. */
   allowDataLoss: readonly string[];
