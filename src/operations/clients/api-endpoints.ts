@@ -13,15 +13,15 @@ export function serverFlags(address: string): string[] {
 }
 
 /**
- * The addresses of a cluster's Kubernetes API: the endpoint in its kubeconfig, and the control planes' own. The VIP
- * follows etcd, so it stays on a control plane whose API server is down.
+ * Sends Kubernetes requests to the endpoint in the kubeconfig, or else to each control plane's own address. The
+ * fallback is needed because Talos' virtual IP follows etcd, so it stays on a control plane whose API server is down.
  */
 export class ApiEndpoints {
   private readonly controlPlanes: readonly NodeAddress[];
   /** The control plane node that answered last; undefined for the endpoint in the kubeconfig. */
   private lastAnswered?: NodeAddress;
 
-  /** @param controlPlanes whose addresses can change during a run */
+  /** @param controlPlanes their addresses are read at each request, because they can change during a run */
   constructor(controlPlanes: readonly NodeAddress[]) {
     this.controlPlanes = controlPlanes;
   }

@@ -12,7 +12,7 @@ export async function etcdState<Node extends NodeAddress>(
   try {
     const service = await talosctl.etcdService(node);
     if (service === "Running") return { node, state: "has-cluster", reason: "" };
-    // Before etcd starts, a node with data is in the same state as an empty one.
+    // Also check the disk: before etcd starts, its service is `Preparing` whether or not the node has data.
     if (service === "Preparing" && !(await talosctl.hasEtcdData(node))) return { node, state: "empty", reason: "" };
     return { node, state: "not-ready", reason: `its etcd service is in state ${service}` };
   } catch (error) {
@@ -21,8 +21,8 @@ export async function etcdState<Node extends NodeAddress>(
 }
 
 /**
- * Combines the states of all control planes: one with a cluster is enough, and an unavailable one leaves the result
- * open.
+ * Combines the etcd states of all control planes: `has-cluster` if any has a cluster, `empty` if all are empty, and
+ * `not-ready` otherwise.
  */
 export async function bootstrapState(controlPlanes: NodeAddress[], talosctl: Talosctl): Promise<EtcdState> {
   const states = await Promise.all(controlPlanes.map((node) => etcdState(talosctl, node)));

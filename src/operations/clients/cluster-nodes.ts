@@ -9,14 +9,14 @@ export type InstallDisk = NonNullable<NodePlan["metal"]>["installDisk"];
 /** The system that a node must run after its first configuration. */
 export interface SystemGoal extends Versions {
   installer: string;
-  /** @default unknown */
+  /** Extensions, kernel arguments and overlay of its image. @default unknown */
   content?: Pick<NodeImage, "extensions" | "kernelArguments" | "overlay">;
   /** Talos version whose format the cluster's machine configurations have. */
   form: string;
   /** Whether the cluster gets a new etcd. */
   isNewCluster: boolean;
   /**
-   * Whether a running etcd ends up with two members, so that neither can reboot without losing quorum. @default false
+   * Whether the running etcd will have exactly two members, so neither can reboot without losing quorum. @default false
    */
   hasEtcdPair?: boolean;
 }
@@ -31,21 +31,26 @@ export interface GateNode extends NodeAddress {
   macAddresses?: string[];
   /** System disk of a bare-metal machine. @default it is a VM */
   installDisk?: InstallDisk;
-  /** Of a bare-metal machine, for previews without its configuration. @default none */
+  /** User volumes of a bare-metal machine, for previews, which lack its machine configuration. @default none */
   userVolumes?: NodePlan["settings"]["userVolumes"];
-  /** Of a bare-metal machine. @default none */
+  /** Disk encryption of a bare-metal machine. @default none */
   diskEncryption?: NodePlan["diskEncryption"];
   /** Whether the system of a bare-metal machine is signed for Secure Boot. @default unknown */
   secureBoot?: boolean;
   /** Names or MAC addresses of the ports of its bond. @default it has none */
   bondLinks?: string[];
-  /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */
+  /**
+   * True for bare metal in `kept.nodes`, whose install disk and links come from the patches in `kept`. @default false
+   */
   isKept?: true;
   /** Keys of its `sysctls` in the stack file. @default none */
   sysctlNames?: string[];
-  /** @default unknown, outside of an `up` or a preview */
+  /** The Talos system that it must run. Only known during an `up` or a preview. */
   system?: SystemGoal;
-  /** True if this run configures a machine whose disk can have another system; false once it has written the planned one. */
+  /**
+   * True if this run configures a machine whose disk may hold another Talos version or image than the planned one.
+   * Becomes false once the run has installed the planned one.
+   */
   keepsOtherSystem?: boolean;
 }
 

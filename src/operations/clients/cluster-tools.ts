@@ -49,11 +49,11 @@ export interface OperationOptions extends RecoveryOptions {
   /** If true, a node is only changed while all others are ready, and only removed if it can be drained. */
   requireReady: boolean;
   log: WarningLog;
-  /** Receives a drain, a reboot or a deletion before it happens, for a run without a preview. @default not reported */
+  /** Reports a drain, a reboot or a deletion before it happens, in a run without a preview. @default not reported */
   announce?: (step: string) => void;
   /** Keeps other runs from changing nodes. */
   lock: { hold: () => Promise<void> };
-  /** Receives what an operation is doing or waiting for. @default not reported */
+  /** Receives messages about the current activity or wait. @default not reported */
   progress?: Progress;
 }
 
@@ -77,7 +77,7 @@ export class Operation<Options extends { cluster: RunningCluster }> {
   }
 }
 
-/** Offline control planes are still members of etcd, and count as unhealthy even if they answer. */
+/** Returns the offline control planes as unhealthy etcd members. They count as unhealthy even if they answer. */
 export function offlineMembers({ offline = [] }: RunningCluster): EtcdHealth[] {
   return controlPlanesOf(offline).map((node) => ({ node, healthy: false }));
 }
@@ -150,7 +150,7 @@ export class ClusterTools {
 }
 
 export interface RecoveryOptions {
-  /** Checks of the user. @default none */
+  /** Health checks that the user has configured. @default none */
   healthChecks?: readonly HealthCheck[];
   /** Whether Ceph clusters of Rook and volumes of Longhorn are checked. @default false */
   storageChecks?: boolean;

@@ -1,4 +1,4 @@
-/** The custom resources that several subjects read, with the fields that they need. */
+/** Types of the custom resources that several parts of Orrery read, with the fields that they need. */
 import type { NamespacedObject, ObjectCondition } from "./objects.ts";
 
 /** An Application of Argo CD. */

@@ -46,14 +46,14 @@ export function failedWith(error: unknown, ...wanted: [ErrorKind, ...ErrorKind[]
 }
 
 /**
- * Returns the real error if kubectl reports a missing type because it could not read the types of its API group. Only a log
- * line shows that. Other groups do not matter: that of the metrics is often down.
+ * Returns the real error if kubectl reports a missing type only because API discovery failed for the type's group,
+ * which only a log line shows. Failures of other groups are ignored, because the metrics API is often down.
  * Source: k8s.io/client-go, v0.37.0: discovery/cached/memory/memcache.go and restmapper/discovery.go.
  */
 export function discoveryFailure(args: readonly string[], stderr: string): string | undefined {
   if (!failedWith(stderr, "missing-type")) return undefined;
   const lists = stderr.matchAll(/couldn't get resource list(?: for |.* (?:gv|groupVersion)=")([\w.-]+)/gi);
-  // Commands name the types of built-in groups, such as `apps`, without their group.
+  // A built-in group, such as `apps`, always counts as needed, because commands name its types without the group.
   const isNeeded = (group = ""): boolean => !group.includes(".") || args.some((arg) => arg.includes(`.${group}`));
   const hasFailed =
     /couldn't get current server API group list/i.test(stderr) || [...lists].some(([, group]) => isNeeded(group));

@@ -1,6 +1,7 @@
 /**
- * The state of etcd on a control plane. Up to Talos 1.14, its service is `Preparing` until the node has a cluster. Later
- * versions report that in a resource, and their service is only `Preparing` while it pulls its image.
+ * Translates the etcd status of newer Talos versions into the service states of older ones. Up to Talos 1.14, the etcd
+ * service is `Preparing` until the node has a cluster. Later versions report that in the resource
+ * `etcdmembershipstatus`, and their service is only `Preparing` while it pulls its image.
  * Source: github.com/siderolabs/talos, v1.15.0: internal/app/machined/pkg/controllers/etcd/membership.go, and
  * `RequestBootstrap` in internal/pkg/etcd.
  */
@@ -17,7 +18,8 @@ export function etcdServiceState(
 ): string | undefined {
   switch (membership?.phase) {
     case "joining":
-      // With an ID, the node still has the data of an interrupted learner, which Talos is about to delete.
+      // `Preparing` would mean that the node is empty. With a member ID, it still has the data of an interrupted
+      // learner, which Talos is about to delete.
       return membership.memberID ? "Waiting" : "Preparing";
     case "learner":
     case "member":

@@ -1,5 +1,5 @@
 /**
- * The output of `talosctl etcd status`. Every member reports the alarms of the whole cluster.
+ * Parses the output of `talosctl etcd status`. Every member reports the alarms of the whole cluster.
  * Source: github.com/etcd-io/etcd, v3.7.1: server/etcdserver/api/v3rpc/maintenance.go (`Status`).
  */
 import { orrery } from "../../config/command-name.ts";
@@ -17,7 +17,7 @@ export interface EtcdStatus {
   /** Whether it is a voting member that has a leader, with or without an alarm. */
   votes: boolean;
   isLeader: boolean;
-  /** A learner answers only this request. It does not count for the quorum. */
+  /** A learner does not count for the quorum, and answers no request other than `etcd status`. */
   isLearner: boolean;
   /** Size of the database file, which counts for the quota. `talosctl` rounds sizes to two or three digits. */
   sizeBytes: number;
@@ -31,7 +31,7 @@ const units = ["B", "kB", "MB", "GB", "TB"];
 /** @param row cells by their headings */
 export function etcdStatusIn(row: Record<string, string>): EtcdStatus {
   const { MEMBER: id = "", LEADER: leader = "", ERRORS: errors = "" } = row;
-  // Protobuf omits the ID 0, and varies the number of spaces.
+  // The member ID is optional in this pattern, because Protobuf omits the ID 0. It also varies the number of spaces.
   const alarm = /(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/g;
   const hasOtherError = /\w/.test(errors.replace(alarm, ""));
   return {

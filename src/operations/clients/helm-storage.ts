@@ -51,7 +51,7 @@ export async function readRecords(kubectl: Kubectl, query: RecordQuery = {}): Pr
   const where = query.release ? ["--namespace", query.release.namespace] : ["--all-namespaces"];
   const how = query.hasManagers ? ["--show-managed-fields"] : [];
   const found = await listObjects<HelmRecord>(kubectl, "secrets", ...where, "--selector", selectorOf(query), ...how);
-  // Other Secrets can also have the labels `owner` and `name`.
+  // Without a specific `owner`, the selector can also match Secrets that are not Helm's, so filter by name.
   const records = found.filter(({ metadata }) => query.owner !== "any" || metadata.name.startsWith(recordPrefix));
   return records.sort((a, b) => Number(b.metadata.labels.version) - Number(a.metadata.labels.version));
 }
@@ -63,7 +63,7 @@ export async function deployedReleaseNames(kubectl: Kubectl): Promise<string[]> 
 /** Returns the status of each release whose last revision has failed or is in progress, by `<namespace>/<name>`. */
 export async function unfinishedReleases(kubectl: Kubectl): Promise<Map<string, string>> {
   const records = await readRecords(kubectl, { except: ["deployed", "superseded", "uninstalled"] });
-  // A failed revision keeps its status after a later one has succeeded.
+  // Drop revisions that a deployed one has followed, because a failed revision keeps its status.
   const deployed = records.length > 0 ? await deployedRevisions(kubectl) : [];
   const last = records.filter(
     ({ metadata: { namespace, labels } }) =>
@@ -92,7 +92,7 @@ export function decodeRecord({ metadata, data }: HelmRecord): RecordContent {
     const isCompressed = bytes.toString("hex", 0, 3) === "1f8b08";
     return JSON.parse((isCompressed ? gunzipSync(bytes) : bytes).toString());
   } catch {
-    // The parser's error would quote the content.
+    // Don't pass on the parser's error, which would quote content that can be secret.
     throw new Error(`cannot decode Helm's record in the Secret ${metadata.namespace}/${metadata.name}`);
   }
 }

@@ -16,13 +16,13 @@ function pullable(installer: string): string {
   return installer.replace(/:[^:/@]+(?=@)/, "");
 }
 
-/** Pulls an installer. A node before Talos 1.13 pulls it again for the upgrade, into another store. */
+/** Pulls an installer image. Before Talos 1.13, the upgrade pulls it again, because it uses another image store. */
 export async function pullInstaller(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<void> {
   await talosctl.call(node, ["image", "pull", "--namespace", "system", pullable(installer)], limit);
 }
 
 /**
- * Writes the system that a node starts at its next boot. The node must run Talos 1.13 or newer: others reboot.
+ * Installs the system for a node's next boot, without rebooting. Needs Talos 1.13 or newer: older nodes would reboot.
  * @returns false if nothing was written, because `talosctl` is older than v1.13.7
  */
 export async function writeSystem(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<boolean> {
@@ -32,15 +32,15 @@ export async function writeSystem(talosctl: Talosctl, node: NodeAddress, install
 }
 
 /**
- * Writes another system and reboots the node through its firmware. It can return to the old system, although the
- * command succeeds.
+ * Installs another system and reboots the node through its firmware. The node can come back with the old system
+ * although the command succeeds.
  * @returns the last error that the node has reported during the upgrade; empty if there was none
  */
 export async function writeAndReboot(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<string> {
   const timeout = ["--timeout", `${upgradeMinutes}m`];
   const args = ["upgrade", "--image", pullable(installer), "--reboot-mode", "powercycle", ...timeout];
   const answer = await upgradeUndrained(talosctl, node, args);
-  // talosctl also reports the end of a sequence as an error.
+  // Ignore "sequence completed", which talosctl prints as an error although it is the normal end.
   const errors = answer.stderr
     .split("\n")
     .filter((line) => /\berror\b/i.test(line) && !/sequence completed$/.test(line));
@@ -56,7 +56,7 @@ export async function writeUnchecked(talosctl: Talosctl, node: NodeAddress, inst
   await upgradeUndrained(talosctl, node, ["upgrade", "--image", pullable(installer), ...flags]);
 }
 
-/** Since 1.13, talosctl drains the node and uncordons it, even if a user has cordoned it. */
+/** Upgrades without talosctl's own drain (since 1.13), which would afterwards also undo a user's cordon. */
 async function upgradeUndrained(talosctl: Talosctl, node: NodeAddress, args: string[]): Promise<{ stderr: string }> {
   let answer = await talosctl.tryCall(node, [...args, "--drain=false"], limit);
   if (lacksFlag(answer, "--drain")) answer = await talosctl.tryCall(node, args, limit);
@@ -64,7 +64,7 @@ async function upgradeUndrained(talosctl: Talosctl, node: NodeAddress, args: str
   return answer;
 }
 
-/** Returns whether `talosctl` is too old for a flag. Its version can differ from the release if it is on the PATH. */
+/** Returns whether `talosctl` is too old for a flag. One from the PATH can be older than the cluster's Talos. */
 export function lacksFlag({ code, stderr }: { code: number; stderr: string }, flag: string): boolean {
   return code !== 0 && stderr.includes(`unknown flag: ${flag}`);
 }

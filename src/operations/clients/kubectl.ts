@@ -25,7 +25,7 @@ export function kubectlFor(
   onStderr?: (text: string) => void,
 ): Kubectl {
   return async (...args) => {
-    // kubectl ends after the time of `--timeout`, and then reports what it has waited for.
+    // Allow more time than `--timeout`, so that kubectl can end by itself and report what it has waited for.
     const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
     const timeoutSeconds = Math.max(60, Number(limit) + 30);
     const what = `kubectl ${commandOf(args)}`;
@@ -111,7 +111,7 @@ export async function listType<T>(kubectl: Kubectl, type: string): Promise<T[]> 
 export const watchSeconds = 30;
 
 /**
- * Watches an object for a limited time.
+ * Waits up to {@link watchSeconds} for a condition of an object. Returns false if the time runs out.
  * @param place arguments that identify it
  * @param condition in the format of `kubectl wait --for`: `delete`, or `jsonpath={.status.readyReplicas}=3`
  */

@@ -16,20 +16,22 @@ export interface KubernetesNode {
   cordonedByRun: boolean;
   /** True if Talos has cordoned it for a shutdown. Talos undoes that after the next boot. @default false */
   cordonedByTalos?: boolean;
-  /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
+  /** True if an upgrade of this node alone has begun, but its configuration is not applied yet. @default false */
   isCatchingUp?: boolean;
   /**
-   * True if the node is catching up because it joined with the Talos version that was already on its disk. @default
-   * false
+   * True if `isCatchingUp` is set because the node joined with the Talos that was already on its disk. @default false
    */
   isReused?: boolean;
   /** True if an unfinished upgrade has left {@link outdatedTaint} on it. @default false */
   hasOutdatedTaint?: boolean;
   /** Value of {@link ownedMark}. @default it has none */
   owned?: string;
-  /** Its state before it was cordoned as an offline node. That cordon counts as a user's. @default it has none */
+  /**
+   * Its state before Orrery cordoned it for being marked offline. That cordon sets `cordoned`, as a user's does.
+   * @default it is not marked offline
+   */
   beforeOffline?: "cordoned" | "schedulable";
-  /** True if it is cordoned until its user volumes are ready. That cordon counts as a user's. @default false */
+  /** True if Orrery has cordoned it until its user volumes are ready. That also sets `cordoned`. @default false */
   awaitsVolumes?: boolean;
   /** Set if its kubelet has stopped reporting. */
   silence?: { hasAddresses: boolean };
@@ -70,8 +72,9 @@ export interface MirrorPod {
   /** False if its leader election is disabled. */
   isElected: boolean;
   /**
-   * Whether it is a running scheduler that is newer than an API server, and not ready. KubePrism can connect it to that
-   * server, which lacks kinds that it reads. It then neither gets ready nor leads until that server is gone.
+   * Whether it is a scheduler that runs, is not ready, and is newer than one of the API servers. KubePrism, Talos'
+   * local load balancer, can connect it to that server, which lacks kinds that the scheduler reads. The scheduler then
+   * neither gets ready nor leads until that server is upgraded or stopped.
    */
   waitsForApi: boolean;
 }
@@ -178,7 +181,7 @@ export class KubernetesNodes {
       const [{ containerID = "", state = {}, lastState = {} } = {}] = status?.containerStatuses ?? [];
       const [{ command = [], args = [] } = {}] = spec?.containers ?? [];
       const ready = (status?.conditions ?? []).some((each) => each.type === "Ready" && each.status === "True");
-      // Kubernetes only reports this reason during the pauses between the starts.
+      // Detect a crash loop from the last state, because Kubernetes only reports one between two starts.
       const isCrashing = !ready && lastState.terminated?.reason === "Error";
       const isAhead = name.startsWith("kube-scheduler-") && servers.some((server) => minorOf(server) < minorOf(pod));
       return {
@@ -193,7 +196,7 @@ export class KubernetesNodes {
     });
   }
 
-  /** Records for later runs what a node's next boot will do. The record ends with the current boot. */
+  /** Annotates a node with a change that takes effect at its next boot. The annotation names the current boot's ID. */
   async markPending({ name, bootId = "" }: KubernetesNode, what: Pending, value: string): Promise<void> {
     await this.run("annotate", "node", name, `${pendingMark(what)}=${bootId} ${value}`, "--overwrite");
   }
@@ -210,14 +213,17 @@ export class KubernetesNodes {
     await this.run("cordon", node);
   }
 
-  /** @param hasRebooted also removes the records of {@link markPending} */
+  /** Uncordons a node. @param hasRebooted also removes the annotations of {@link markPending} */
   async uncordon(node: string, { hasRebooted = false } = {}): Promise<void> {
     const marks = [cordonMark, ...(hasRebooted ? [pendingMark("system"), pendingMark("configuration")] : [])];
     await this.run("uncordon", node);
     await this.run("annotate", "node", node, ...marks.map((mark) => `${mark}-`));
   }
 
-  /** Cordons a node and marks it in one request, so that no interruption leaves only one of both. */
+  /**
+   * Cordons a node until its user volumes are ready. Sets the annotation in the same request, in case of an
+   * interruption.
+   */
   markAwaitedVolumes(node: string): Promise<void> {
     return this.setAwaitedVolumes(node, true);
   }
@@ -231,7 +237,10 @@ export class KubernetesNodes {
     await this.run("patch", "node", node, "--type", "merge", "--patch", JSON.stringify(patch));
   }
 
-  /** Cordons an offline node. It takes over the cordon of a run or of Talos, which would end with its next boot. */
+  /**
+   * Cordons a node that is marked offline. Removes the annotations of a cordon by Orrery or Talos, so that the node is
+   * not uncordoned after its next boot.
+   */
   async markOffline({ name, beforeOffline, cordoned, cordonedByTalos }: KubernetesNode): Promise<void> {
     const before = beforeOffline ?? (cordoned && !cordonedByTalos ? "cordoned" : "schedulable");
     await this.run(
@@ -251,7 +260,7 @@ export class KubernetesNodes {
     await this.run("annotate", "node", name, `${offlineMark}-`);
   }
 
-  /** Drains a node, and respects all disruption budgets. Operations use `evictPods`. */
+  /** Runs `kubectl drain`, which respects all disruption budgets. Node operations call it through `evictPods`. */
   async drain(node: string, timeoutSeconds: number): Promise<void> {
     await this.run("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", `--timeout=${timeoutSeconds}s`);
   }

@@ -1,10 +1,10 @@
-/** Leases in the namespace kube-system. */
+/** Reads and writes Kubernetes Leases in the namespace kube-system. */
 import type { PrivateFolder } from "../../util/private-folder.ts";
 import { failedWith } from "./errors.ts";
 import { fieldManager, type Kubectl, readObject } from "./kubectl.ts";
 
 export interface LeaseSpec {
-  /** Null removes it. */
+  /** Null removes the holder. */
   holderIdentity?: string | null;
   leaseDurationSeconds?: number;
   acquireTime?: string;
@@ -41,8 +41,8 @@ export class Leases {
   }
 
   /**
-   * Returns false if it has changed since it was read.
-   * @param read the lease as it was read. @default it is changed in any case
+   * Updates a Lease. Returns false if another client has changed it since it was read.
+   * @param read the Lease as it was read. @default the update is unconditional
    */
   async change(name: string, spec: LeaseSpec, read?: Lease): Promise<boolean> {
     const metadata = read && { resourceVersion: read.metadata.resourceVersion };

@@ -19,7 +19,7 @@ export interface Progress {
 /** Time after which an unchanged message is repeated, in milliseconds. Displays drop old messages. */
 const repeatMs = 30_000;
 
-/** Time after which a normal phase is shown with its cause, in milliseconds. */
+/** Milliseconds for which a condition is shown as a normal phase, such as booting. After that, its cause is shown. */
 const normalMs = 180_000;
 
 /**
@@ -39,7 +39,7 @@ export function unmetBy(error: unknown, text = messageOf(error)): Unmet {
   }
   const { server } = error;
   const reason = reasonOf(error.stderr);
-  // Until a machine has its configuration and the time, it has no certificate that the cluster's clients accept.
+  // Report TLS errors separately. They are normal until a machine has its configuration and the correct time.
   const isTls = failedWith(reason, "tls");
   if (error instanceof ToolTimeout || (isConnectionError(reason) && !isTls)) return silent(server);
   const summary = isTls ? `the connection to ${server} fails with a TLS error` : `${server} answers with an error`;
@@ -78,7 +78,7 @@ export function reporting(
       return [unmetBy(error)];
     });
     const reasons = [...new Set(unmet.map(describeUnmet))];
-    // If the engine has ended, Pulumi cannot deliver the message, and prints an error instead.
+    // Report nothing once Pulumi's engine has ended, because Pulumi would print an error instead of the message.
     if (stopSignal()?.aborted) return reasons;
     const message = `${goal}: ${combine(unmet.map(shown), group)}`;
     if (reasons.length === 0) {

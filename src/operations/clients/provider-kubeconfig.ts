@@ -3,7 +3,7 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { withPrivateFolder } from "../../util/private-folder.ts";
 import { run, toolEnvironment } from "../../util/run-tool.ts";
 
-/** The settings with which a Kubernetes provider selects its cluster. */
+/** The settings with which a Kubernetes provider of Pulumi selects its cluster. */
 export interface ProviderSettings {
   /** Content or path. @default the user's kubeconfig */
   kubeconfig?: string | object;
@@ -37,12 +37,12 @@ export async function kubeconfigOfProvider(settings: ProviderSettings): Promise<
     const env = { ...toolEnvironment(), ...(path && { KUBECONFIG: path }) };
     return run("kubectl", ["config", "view", "--flatten", ...scope, "--output", "json"], { env });
   });
-  // The error can quote credentials.
+  // Don't include kubectl's error, which can quote credentials.
   if (code !== 0) throw new Error("kubectl cannot load the kubeconfig of its provider, or does not find the context");
   const config: Kubeconfig = JSON.parse(stdout);
   if (context) config["current-context"] = context;
   const selected = config.contexts?.find(({ name }) => name === config["current-context"]);
-  // kubectl would fall back to localhost.
+  // Fail here, because kubectl would fall back to localhost without a context.
   if (!selected) throw new Error("the kubeconfig of its provider has no such context");
   if (cluster) selected.context.cluster = cluster;
   return JSON.stringify(config);

@@ -20,7 +20,7 @@ const commonTypes: ReadonlyMap<string, string> = new Map([
 const wholeList = /^get (\S+)(?: --all-namespaces)?(?: --show-managed-fields)? (?:-o|--output) json$/;
 
 /**
- * Lets the checks of one `status` reading share their requests, each of which starts a process. The answers are never
+ * Caches answers for the checks of one `status` reading, because each request starts a process. The answers are never
  * updated, so create a new instance after every change or wait, and don't use one in a command that changes a cluster.
  */
 export class SharedAnswers {

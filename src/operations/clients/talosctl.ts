@@ -25,15 +25,15 @@ import { machineStages, serviceStates, UnknownAnswer } from "./unknown-answer.ts
 export interface NodeAddress {
   name: string;
   address: string;
-  /** Another one of its addresses, which is the only one in maintenance mode. @default `address` */
+  /** Its address from DHCP, which is the only one that it has in maintenance mode. @default `address` */
   leasedAddress?: string;
   /** A node that is being renamed can report either name. @default none */
   formerName?: string;
-  /** Whether a request may change any node of the cluster that has the address. @default false */
+  /** Skips the check that the machine at the address is this node, and not another of the cluster. @default false */
   isUnchecked?: boolean;
 }
 
-/** Another node of the cluster has a node's address, for example from DHCP. */
+/** Thrown if another node of the cluster answers at a node's address, for example because DHCP has reassigned it. */
 export class OtherMachine extends LastingError {
   /** The message without its advice. */
   readonly problem: string;
@@ -75,7 +75,7 @@ export interface Volume {
   label: string;
   /** In bytes. */
   size: number;
-  /** Number in the GPT. @default it is in none */
+  /** Partition number in the GPT; absent if it is not a GPT partition. */
   index?: number;
   /** Start of a partition on its disk, in bytes. @default Talos does not report it */
   offset?: number;
@@ -100,7 +100,10 @@ const quick: RunOptions = { timeoutSeconds: 10 };
  */
 const repeatable = /^(get |version$|list |containers |kubeconfig -$|service \S+$|apply-config .*--dry-run)/;
 
-/** Requests that stop or change the configured machine that gets them. A machine in maintenance mode has no name. */
+/**
+ * Requests that stop or change a machine, and so first check its name. `--insecure` requests are exempt, because a
+ * machine in maintenance mode has no name.
+ */
 const changing =
   /^(?!.* --(insecure|dry-run)\b)(apply-config|bootstrap|reboot|reset|shutdown|upgrade |service \S+ \w|etcd (defrag|forfeit|leave))/;
 
@@ -117,9 +120,9 @@ export class Talosctl {
   private readonly answers?: SharedAnswers;
 
   /**
-   * @param talos version of the release, which determines the `talosctl`
-   * @param nodeNames of the cluster's nodes, none of which gets a change that is meant for another. @default none
-   * @param answers @default every call asks the node
+   * @param talos the cluster's Talos version, which selects the `talosctl` binary
+   * @param nodeNames names of all nodes of the cluster, for {@link requireOwnMachine}. @default no check
+   * @param answers cache for machine configurations. @default every call asks the node
    */
   constructor(
     talos: string,
@@ -137,8 +140,9 @@ export class Talosctl {
   }
 
   /**
-   * Runs before each request that stops or changes a node. Call it directly to refuse earlier, such as before a drain.
-   * Mutual TLS already excludes other clusters, and a patch can give the node any name that no other one has.
+   * Throws if the machine at a node's address is another node of the cluster. Runs before each request that stops or
+   * changes a node; call it directly to refuse earlier, such as before a drain. Mutual TLS already excludes other
+   * clusters, and an unknown name passes, because a patch can rename the node.
    * @throws OtherMachine; ToolError if the machine does not report its name
    */
   async requireOwnMachine(node: NodeAddress): Promise<void> {
@@ -160,7 +164,7 @@ export class Talosctl {
         return undefined;
       },
     );
-    // A node can run a newer version than the release, so a missing service always leads to the resource.
+    // Read the resource if the service is missing, even for an older `talos`: the node can already run a newer version.
     if (service === "Running" || (service && !talosHas(this.talos, "etcdMembership"))) return service;
     const answer = await this.tryCall(node, ["get", "etcdmembershipstatus", "-o", "json"], quick);
     if (failedWith(answer.stderr, "missing-talos-type")) return service ?? "Waiting";
@@ -198,7 +202,7 @@ export class Talosctl {
     return names.some((name) => name !== "" && name !== "." && name !== "NAME");
   }
 
-  /** @throws ToolError also on a learner */
+  /** Lists the members of etcd. @throws ToolError if the request fails, as it does on a learner */
   async etcdMembers(node: NodeAddress): Promise<EtcdMember[]> {
     const { stdout } = await this.call(node, ["etcd", "members"], quick);
     return parseTable(stdout).map((row) => ({
@@ -235,7 +239,7 @@ export class Talosctl {
     return isHealthyMember(await this.etcdStatus(node));
   }
 
-  /** Returns undefined if the request fails. @throws ToolTimeout where etcd does not run */
+  /** Returns undefined if the request fails. @throws ToolTimeout if etcd does not run on the node */
   async etcdStatus(node: NodeAddress): Promise<EtcdStatus | undefined> {
     const answer = await this.tryCall(node, ["etcd", "status"], quick);
     const row = answer.code === 0 ? parseTable(answer.stdout)[0] : undefined;
@@ -311,7 +315,7 @@ export class Talosctl {
     const options = { timeoutSeconds: 10 };
     const answer = await observe(() => this.tryCall(node, question, options));
     if (answer.isKnown && answer.value.code === 0) return answer.value.stdout;
-    // In maintenance mode, a machine has no certificate of the cluster and requires none.
+    // Retry with `--insecure`: in maintenance mode, a machine has no certificate of the cluster and requires none.
     const insecure = await this.tryCall(leased(node), [...question, "--insecure"], options);
     if (insecure.code === 0) return insecure.stdout;
     // A configured node always rejects the second request, so the error of the first one is the cause.
@@ -367,7 +371,7 @@ export class Talosctl {
    */
   async links(node: NodeAddress): Promise<string[][]> {
     const links = await this.listFromAny(node, "links");
-    // In a container, the machine's link is a veth.
+    // Also accept `eth0` if it is virtual, because it is a veth when Talos runs in a container.
     return links
       .filter(({ metadata, spec }) => spec.type === "ether" && (!spec.kind || metadata.id === "eth0"))
       .map(({ metadata, spec: { hardwareAddr, alias = [], altNames = [] } }) =>
@@ -474,7 +478,7 @@ export class Talosctl {
     };
   }
 
-  /** Returns the error for output that lacks what it should have. On a supported version, the next request can succeed. */
+  /** Returns the error for incomplete output. On a supported Talos version, it is an error that waits can retry. */
   private unreadable(problem: string): Error {
     return minorsAhead(this.talos) > 0 ? new UnknownAnswer(this.talos, problem) : new ToolError(problem);
   }
@@ -529,7 +533,7 @@ function parseTable(text: string): Record<string, string>[] {
   );
 }
 
-/** The event of a crash quotes the last lines of the log, which can contain the error as JSON. */
+/** Shortens a service event. That of a crash quotes the end of the log, so its last JSON error is used, if any. */
 function summaryOf(event: string): string {
   const [text = "", log = ""] = event.split(' (last log "');
   return [...log.matchAll(/\\"err\\":\\"(.*?)\\"[,}]/g)].at(-1)?.[1] ?? text;

@@ -3,7 +3,7 @@ import { minorsAhead, supportedTalos } from "../../config/compatibility.ts";
 import { LastingError } from "../../util/wait.ts";
 
 export class UnknownAnswer extends LastingError {
-  /** @param talos version of the release */
+  /** @param talos the Talos version that the cluster is meant to run */
   constructor(talos: string, problem: string) {
     const newest = supportedTalos.at(-1);
     const remedy =

@@ -1,7 +1,7 @@
 /**
- * Allows one run at a time to change the nodes of a cluster, on any machine. Pulumi's lock only covers runs of the
- * engine, and only those with the same backend. The lock is a Lease in the cluster, which expires if its holder is
- * killed. Without a Kubernetes API there is no lock, so that the cluster can be repaired.
+ * Allows one run at a time to change the nodes of a cluster, from any computer. Pulumi's own lock only covers Pulumi
+ * commands, and only those with the same backend. This lock is a Lease in the cluster, which expires if its holder is
+ * killed. While the Kubernetes API is down, runs continue without the lock, so that the cluster can be repaired.
  */
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
@@ -56,7 +56,7 @@ export class ClusterLock {
   hold(): Promise<void> {
     return this.inTurn(async () => {
       if (Date.now() - this.renewedMs < certainMs) return;
-      // Others can read the lease before the response to its write arrives.
+      // Register before the write: another operation in this process can read the lease before the response arrives.
       running.add(this.identity);
       try {
         await this.withLeases((leases) => this.take(leases));
@@ -72,7 +72,7 @@ export class ClusterLock {
     });
   }
 
-  /** False while the Kubernetes API does not answer. */
+  /** Whether this run has taken the lease. False if it has continued without one because the API did not answer. */
   protected get isHeld(): boolean {
     return this.renewal !== undefined;
   }
@@ -97,7 +97,7 @@ export class ClusterLock {
   }
 
   private async take(leases: Leases): Promise<void> {
-    // A failed write means that another run was faster, or that only its response was lost.
+    // Retry after a failed write: either another run was faster, or only the response was lost.
     for (let isTaken = false; !isTaken;) {
       let lease = await leases.read(name);
       if (lease && this.isOfOther(lease)) lease = await this.waitForExpiry(lease, leases);
@@ -172,7 +172,7 @@ export class ClusterLock {
       return await attempt();
     } catch (error) {
       if (!failedWith(error, "unauthorized", "tls")) throw error;
-      // The tools keep their kubeconfig, which a rotation invalidates.
+      // Retry with new tools, because they cache their kubeconfig, which a rotation of credentials invalidates.
       this.tools = new ClusterTools(this.options.cluster);
       return attempt();
     }

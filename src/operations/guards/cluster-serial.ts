@@ -1,6 +1,6 @@
 /**
- * Detects an outdated copy of a Pulumi state. The cluster records in a Lease the serial of the state that last deployed
- * it.
+ * Detects an outdated copy of a Pulumi state. Each state has a serial, which is a timestamp in milliseconds, and a
+ * Lease in the cluster holds the serial of the state that last deployed the cluster.
  */
 import { hostname } from "node:os";
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
@@ -15,18 +15,21 @@ import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
 const name = "orrery-state";
 
 export interface SerialAccess {
-  /** Is tried first, because it needs no access to Talos. */
+  /** The first kubeconfig to try, because it needs no access to Talos. */
   kubeconfig: KubeconfigText | undefined;
-  /** Its nodes issue another kubeconfig, which works after a rotation, and without the VIP. @default they are not asked */
+  /**
+   * If `kubeconfig` fails, a node of this cluster issues another one, which also works after a rotation of credentials
+   * and without the virtual IP. @default no fallback
+   */
   cluster?: RunningCluster | undefined;
   /** Timeout for each of the two kubeconfigs. @default 10 */
   timeoutSeconds?: number;
 }
 
 export interface LastDeployment {
-  /** 0 if the cluster has no record. */
+  /** 0 if the cluster has no such Lease. */
   serial: number;
-  /** Name of the machine that has deployed it. */
+  /** Host name of the computer that ran the deployment. */
   host: string;
 }
 
@@ -35,14 +38,14 @@ export function readLastDeployment(access: SerialAccess): Promise<Observation<La
 }
 
 /**
- * Records a serial, unless the cluster has a higher one. The backend must already have it: otherwise, a killed run would
- * leave no state that the cluster accepts.
- * @returns the record from before
+ * Writes a serial to the Lease, unless that has a higher one. The serial must already be saved in Pulumi's backend:
+ * otherwise, a killed run would leave no state that the cluster accepts.
+ * @returns the previous content of the Lease
  */
 export function recordSerial(access: SerialAccess, serial: number): Promise<Observation<LastDeployment>> {
   const spec = { holderIdentity: hostname(), renewTime: leaseTime(serial) };
   return withLeases(access, async (leases) => {
-    // A failed write means that another run was faster.
+    // Retry after a failed write, which means that another run was faster.
     for (;;) {
       const lease = await leases.read(name);
       const last = deploymentIn(lease);
@@ -53,8 +56,8 @@ export function recordSerial(access: SerialAccess, serial: number): Promise<Obse
 }
 
 /**
- * Returns why a state with this serial must not change its cluster. A cluster that does not answer allows it, because
- * `up` can be its repair. So does a lower serial, as after a restore of etcd.
+ * Returns why a state with the serial `own` must not change its cluster. There is no objection if the cluster does not
+ * answer, because `up` may be needed to repair it, or if it has a lower serial, as after a restore of etcd.
  */
 export function olderStateProblem(
   stack: string,

@@ -12,7 +12,7 @@ import type { DeployedStack } from "./deployed-stack.ts";
 
 interface Collected {
   resources: pulumi.Resource[];
-  /** Whether the engine has skipped one of them, for example because a refresh has found that it no longer exists. */
+  /** Whether Pulumi has skipped one of the resources, for example because a refresh has found that it is gone. */
   hasSkipped: boolean;
 }
 
@@ -23,7 +23,7 @@ interface DeletionGuardArgs {
   protect?: boolean;
   /** Resources that are deleted after the guard. */
   before: Promise<Collected>;
-  /** Is notified that the whole stack is destroyed. */
+  /** Gets `isDestroyed` set when the destroy of the whole stack begins. */
   deployed: DeployedStack;
   /** Whether a destroy of only some resources is refused. */
   isIndivisible: boolean;
@@ -38,8 +38,8 @@ export const partialDestroy = (): string =>
   `to delete a node or an add-on, remove it from ${settingsPlace()} and run \`up\``;
 
 /**
- * Decides whether its stack can be destroyed. It exists only in the state and depends on all other resources, so the
- * engine deletes it first, and nothing else if that fails.
+ * The resource that decides whether its stack can be destroyed. It exists only in Pulumi's state and depends on all
+ * other resources, so Pulumi deletes it first, and deletes nothing else if its hook refuses.
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/deployment_executor.go, `performPostSteps`
  * (dependencies of a resource are not deleted if its own deletion failed); pkg/engine/destroy.go, `newDestroySource` (a
  * destroy that does not run the program is rejected once a resource has such a hook).
@@ -52,7 +52,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       deployed.isDestroyed = reason === undefined;
       return reason;
     };
-    // A replacement also deletes the old resource, and the rest of that `up` would pass for a destroy.
+    // Refuse to replace the guard: that also deletes the old guard, so the rest of the `up` would look like a destroy.
     const keep = deployed.refuseReplacement("record-replacement", "keep-guard", () => guardReplacement);
     super(
       types.deletionGuard,
@@ -67,7 +67,8 @@ export class DeletionGuard extends pulumi.ComponentResource {
       },
     );
     if (isIndivisible) this.refusePartialDestroy(problemOf, keep, deployed);
-    // The engine skips the guard with its dependencies. `refresh --run-program` would then fail when it gets the outputs.
+    // Register no outputs if Pulumi has skipped a dependency: it then skips the guard too, and `refresh --run-program`
+    // would fail on the outputs.
     // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`hasSkippedDependencies`).
     // biome-ignore lint/plugin: the registration reports the error
     before.then(
@@ -76,13 +77,16 @@ export class DeletionGuard extends pulumi.ComponentResource {
     );
   }
 
-  /** The SDK would register empty outputs before the constructor has decided. */
+  /**
+   * Does nothing, because Pulumi's SDK would call it with empty outputs before the constructor registers the real ones.
+   */
   protected override registerOutputs(): void {}
 
   /**
-   * Creates the resource that is deleted before the guard, and whose deletion fails unless the whole stack is destroyed.
-   * The command line can be unknown, or leave that to dependencies and `protect`. But Pulumi only runs the `delete` command if
-   * the resource in `deletedWith` stays, and the stack's own resource stays as long as any of its children does.
+   * Creates a resource that is deleted before the guard, and whose deletion fails unless the whole stack is destroyed.
+   * The command line can't prove that: it can be unknown, and dependencies and `protect` also decide what is deleted.
+   * But Pulumi only runs the `delete` command if the resource in `deletedWith` stays, and the stack's own resource
+   * stays as long as any of its children does.
    * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step.go, `DeleteStep.Apply`; step_generator.go,
    * `getTargetDependents` and `getExcludeDependencies`.
    */
@@ -144,7 +148,7 @@ export function collectResources(state: readonly string[]): () => Promise<Collec
     const stored = all.filter(({ key }) => keys.has(key) && !isOfFamily(key, "pulumi"));
     const lacking = await Promise.all(stored.map(({ resource }) => lacksId(resource)));
     const existing = all.filter(({ key }) => keys.has(key) || planned.has(key));
-    // A component stands for all its children in the program, including skipped ones.
+    // Leave out components: a dependency on one includes all its children, even those that Pulumi has skipped.
     const custom: pulumi.Resource[] = [...existing.map(({ resource }) => resource), ...added].filter(
       pulumi.CustomResource.isInstance,
     );

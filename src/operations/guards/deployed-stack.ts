@@ -13,7 +13,10 @@ import type { Preflight } from "./preflight.ts";
  */
 export const ifLost = "if `--refresh` has found that it no longer exists, run `up` again to create it";
 
-/** Returns whether the state has a deletion guard. The first `up` creates it last. */
+/**
+ * Returns whether the state has the deletion guard, the resource that decides whether the stack may be destroyed. The
+ * first `up` creates it last.
+ */
 export function hasGuard(urns: readonly string[]): boolean {
   return urns.some((urn) => fullTypeOf(urn) === types.deletionGuard);
 }
@@ -28,18 +31,21 @@ export function hasGuard(urns: readonly string[]): boolean {
 export class DeployedStack {
   /** True while the whole stack is being destroyed. Unless the command shows that, the deletion guard's hook sets it. */
   isDestroyed: boolean;
-  /** @default the run is not an update of a deployed stack */
+  /** Runs the safety checks before the first change. Absent unless the run updates a deployed stack. */
   preflight?: Preflight;
   /**
    * Checkout of this run. It is recorded before any node changes, because the run can fail halfway. In a preview, it is
    * a string: Pulumi's placeholder for an unknown value.
    */
   checkout?: Checkout | string;
-  /** Fails if the cluster, which was down when the run began, shows that the state is an older copy. @default no check */
+  /**
+   * Throws if the cluster shows that Pulumi's state is outdated. For a cluster that was down when the run began, and
+   * could not be asked then. @default no check
+   */
   requireLatestState?: () => Promise<void>;
-  /** @default the run does not record which VMs it creates */
+  /** Tracks the VMs that this run creates. @default they are not tracked */
   newVms?: NewVms;
-  /** Inputs that VMs keep because of devices that were added by hand, by the name of the VM. */
+  /** Names of the Pulumi inputs that must not change because devices were added by hand, by the name of the VM. */
   keptInputs: ReadonlyMap<string, readonly string[]> = new Map();
   /** False until an `up` has succeeded. */
   readonly hasGuard: boolean;
@@ -58,8 +64,8 @@ export class DeployedStack {
   }
 
   /**
-   * Returns whether the deletion of a planned resource is part of its replacement. Without the command line and a
-   * guard, it can also be a destroy.
+   * Returns whether the deletion of a resource that is still in the program is part of a replacement, and not of a
+   * destroy. Returns false if neither the command line nor a deletion guard could have revealed a destroy.
    */
   isReplaced(): boolean {
     return (this.knowsVerb || this.hasGuard) && !this.isDestroyed;

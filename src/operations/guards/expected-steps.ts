@@ -1,4 +1,4 @@
-/** Derives the engine's steps from the state and from the resources of the program. */
+/** Predicts Pulumi's steps (create, update, delete) from the state and the program, so that checks can run early. */
 import type * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
 import { nameOf } from "../../model/urn.ts";
@@ -11,12 +11,18 @@ type Values = Record<string, unknown>;
 
 type PlannedResource = Pick<pulumi.ResourceTransformationArgs, "type" | "name" | "props" | "opts">;
 
-/** Parents and API versions are left out, because the engine follows aliases for them. */
+/**
+ * Returns the key that matches a resource of the program with one in the state. Parents and API versions are left out,
+ * because Pulumi follows aliases when they change.
+ */
 export function keyOf({ type, name }: Pick<Step, "type" | "name">): string {
   return `${type.split(":").at(-1)} ${name}`;
 }
 
-/** Returns the deletion of each stored resource by its key. A program can only read outputs, which stand in for inputs. */
+/**
+ * Returns a deletion step for each resource in the state, by {@link keyOf}. A program can only read the outputs of
+ * these resources, so they are also used as the old inputs.
+ */
 export function storedSteps(state: State): Map<string, Step> {
   const steps = Object.entries(state).map(
     ([urn, { type, outputs }]): Step => ({ urn, type, name: nameOf(urn), oldInputs: outputs, oldOutputs: outputs }),
@@ -28,12 +34,13 @@ export function storedSteps(state: State): Map<string, Step> {
 export async function plannedStep({ type, name, props, opts }: PlannedResource, stored?: Step): Promise<Step> {
   const inputs = await knownInputs(props);
   if (!stored) return { urn: "", type, name, newInputs: inputs };
-  // The result of a transform would look like a change, so only the hooks can compare the inputs.
+  // The stored outputs include the effect of Pulumi `transforms`, and these inputs don't. To avoid false changes, treat
+  // the inputs as unchanged, and leave the comparison to the resource's hooks.
   const ignored = hasEngineTransforms() ? ["*"] : (opts.ignoreChanges ?? []);
   return { ...stored, newInputs: withIgnored(inputs, stored.oldOutputs ?? {}, ignored) };
 }
 
-/** @param paths of the option `ignoreChanges`, such as `disks[0].speed` */
+/** Returns the inputs with their stored values at `paths`, which come from `ignoreChanges`: `disks[0].speed`. */
 function withIgnored(inputs: Values, stored: Values, paths: readonly string[]): Values {
   if (paths.includes("*")) return stored;
   const keep = (value: unknown, old: unknown, [key, ...rest]: string[]): unknown => {

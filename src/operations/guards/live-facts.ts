@@ -1,4 +1,4 @@
-/** Queries the running cluster for the facts that guards need, before the program registers resources. */
+/** Queries the running cluster for the facts that safety checks need, before the Pulumi program registers resources. */
 
 import { clusterLabel } from "../../model/downstream-names.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
@@ -30,7 +30,7 @@ export interface LiveFacts {
   replicas: (node: string) => Promise<Observation<PlacedReplica[]>>;
   /** Claims whose volumes only exist on a control plane. */
   claimsOnControlPlanes: () => Promise<Observation<string[]>>;
-  /** @param offline names of nodes */
+  /** The nodes on which each volume has its data. @param offline names of the nodes that are offline */
   volumeCopies: (offline: readonly string[]) => Promise<Observation<Awaited<ReturnType<typeof readVolumeCopies>>>>;
   /** Why the software of an add-on does not work. */
   startReasons: (start: StartCheck, namespace: string) => Promise<Observation<string[]>>;

@@ -1,8 +1,8 @@
 /**
- * Handles namespaces that are still being deleted when the program creates them or something in them: an interrupted
- * run has deleted them, and the user has added them again.
- * The API server accepts changes to such a namespace, but rejects new objects in it and still deletes it. The
- * engine keeps a resource in the state if its deletion was interrupted, so it does not create it again.
+ * Pulumi hooks that wait until a terminating namespace is gone, and then create it again. This is needed when an
+ * interrupted run has deleted a namespace, and the user has added it again. The API server accepts changes to such a
+ * namespace, but rejects new objects in it and still deletes it. Pulumi keeps a resource in the state if its deletion
+ * was interrupted, so it would not create the namespace again.
  */
 
 import type * as pulumi from "@pulumi/pulumi";
@@ -13,7 +13,7 @@ import { hookLog, resourceHook, whenKnown } from "../hooks/hooks.ts";
 
 const timeoutSeconds = 600;
 
-/** Field manager of the Kubernetes provider, which later adopts these fields. */
+/** Field manager of Pulumi's Kubernetes provider, so that it can later take over a namespace that is created here. */
 const provider = "--field-manager=pulumi-kubernetes";
 
 export interface NamespaceHooks {

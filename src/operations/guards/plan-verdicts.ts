@@ -1,4 +1,6 @@
-/** Runs the guards of the plan of a stack, and collects their verdicts, so that one refusal does not hide another. */
+/**
+ * Runs the guards (safety checks) on a stack's plan and collects their verdicts, so one refusal does not hide another.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { annotateErrorsIn } from "../../config/annotations.ts";
@@ -52,7 +54,7 @@ export class PlanVerdicts {
   }
 
   /**
-   * Fails the run for the refusals since the last call. A preview first shows its plan, if that is possible.
+   * Fails the run if a guard has refused since the last call. If possible, a preview first shows its planned changes.
    * @param isDestroyRefused whether a destroy must not pass, whichever guard has refused
    */
   async enforce(isDestroyRefused = false): Promise<void> {

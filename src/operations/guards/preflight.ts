@@ -1,7 +1,7 @@
 /**
- * Runs the guards before the first change of an update. Hooks alone would refuse too late: the engine only calls a hook
- * when it reaches its step, and deletes last. A preview does not replace this: `pulumi up` continues after warnings,
- * and the Automation API runs none.
+ * Runs the guards (the checks that refuse harmful steps) before the first change of an update. Pulumi's hooks alone
+ * would refuse too late: Pulumi only calls a hook when it reaches its step, and deletes last. A preview does not
+ * replace this: `pulumi up` continues after warnings, and the Automation API runs no preview.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -27,7 +27,7 @@ const rejection = "preflight";
 interface PreflightArgs {
   state: State;
   storedKubeconfig?: KubeconfigText;
-  /** Whether this run empties a node, which a refused `up` would leave empty. @default false */
+  /** Whether this run belongs to `replace`, which erases a node that a refused `up` can't restore. @default false */
   isReplacing?: boolean;
 }
 
@@ -44,7 +44,8 @@ export class Preflight {
   /** Must be called after the user's transformations are registered. */
   constructor(args: PreflightArgs) {
     this.args = args;
-    // Transformations of a parent and of the stack run after `hold`, and can change the inputs.
+    // Record each resource again, because the transformations of its parent and of the stack run after `hold`, and can
+    // change its inputs.
     pulumi.runtime.registerStackTransformation((transformed) => {
       const key = keyOf(transformed);
       if (this.planned.get(key)?.resource === transformed.resource) this.planned.set(key, transformed);
@@ -55,7 +56,8 @@ export class Preflight {
   /** Records a resource, and delays its registration until the guards have decided. The state gets no dependency. */
   readonly hold: pulumi.ResourceTransformation = ({ resource, type, name, props, opts }) => {
     this.planned.set(keyOf({ type, name }), { resource, type, name, props, opts });
-    // The guards need the secrets for the next machine configurations.
+    // Don't hold the resources that the guards themselves need: the one that reports a refusal, the Talos secrets (for
+    // the next machine configurations), and Pulumi's built-in types.
     const isFree = name === rejection || type === types.secrets || isOfFamily(type, "pulumi");
     return isFree ? undefined : this.held.hold({ resource, type, name, props, opts });
   };
@@ -65,12 +67,15 @@ export class Preflight {
     return this.held.whenReleased;
   }
 
-  /** Adds a guard for all stored resources that {@link hold} has not seen. Their hooks are only known to the engine. */
+  /**
+   * Adds a guard for the resources that are in the state, but no longer in the program. Their own hooks can't be used,
+   * because only Pulumi's engine knows them.
+   */
   beforeDeletions(guard: Guard): void {
     this.ofDeletions.push(guard);
   }
 
-  /** Adds a guard for all new resources, if a transformation adds its hook. */
+  /** Adds a guard for all new resources. It is for a guard whose hook a transformation adds to them. */
   beforeCreations(guard: Guard): void {
     this.ofCreations.push(guard);
   }
@@ -80,12 +85,12 @@ export class Preflight {
     if (this.selection.targets.length > 0) this.ofTargets.push(guard);
   }
 
-  /** Names a value that guards need, and that can take longer than their time limit. It must not wait for held resources. */
+  /** Makes the guards wait for a value before their time limit starts. The value must not wait for held resources. */
   needs(value: Promise<unknown>): void {
     this.needed.push(value);
   }
 
-  /** Runs a check of the resources so far once they can change. All later resources wait for it. */
+  /** Adds a check that runs once the resources declared so far are released. All later resources wait for it. */
   thenRequire(check: () => Promise<void>): void {
     this.held.thenRequire(check);
   }
@@ -117,7 +122,7 @@ export class Preflight {
     const early = { storedKubeconfig: this.args.storedKubeconfig };
     const found: Verdict[][] = [];
     const { selection } = this;
-    // A new resource has no URN yet. If it is a target, its hooks decide.
+    // With `--target`, skip new resources: they have no URN to match yet, so their hooks check them later.
     const isAsked = ({ urn }: Step): boolean =>
       selection.targets.length > 0
         ? urn !== "" && includes(selection, urn) === true
@@ -133,7 +138,7 @@ export class Preflight {
       if (isReplaced) return ask(guards, { ...(await plannedStep(resource)), urn: old.urn });
       return guards.length > 0 ? ask(guards, await plannedStep(resource, old)) : [];
     });
-    // As in the engine, a chart comes before its Secrets and its namespace, so that a refusal names the add-on.
+    // Check a chart before its Secrets and its namespace, as Pulumi deletes them, so that a refusal names the add-on.
     const isLate = (key: string): number => Number(/^(Secret|Namespace) /.test(key));
     const deletions = [...stored]
       .filter(([key]) => !this.planned.has(key))

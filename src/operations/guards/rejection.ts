@@ -13,15 +13,16 @@ export function warnOfEarlyEnd(): void {
   if (runtime.isDryRun()) hookLog("warn")(earlyEnd);
 }
 
-/** Returns whether the command line shows an update without `--target`, so that no probe is needed. */
+/** Returns whether Pulumi's command line shows an update without `--target`. */
 function isWholeUpdate(): boolean {
   const command = engineCommand();
   return isUsersUpdate(command) && command.selection.targets.length === 0;
 }
 
 /**
- * Fails an `up` or a preview, but returns during a destroy, a refresh and an update with `--target`. If the command line
- * does not decide, a probe does: these runs create no new resource, and therefore call no hook for it.
+ * Fails an `up` or a preview, but returns during a destroy, a refresh and an update with `--target`. If the command
+ * line does not show the kind of run, it registers a dummy resource whose creation hook throws. The runs that must
+ * continue create no new resources, so they never call that hook.
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/step_generator.go (`destroyMode`).
  * @param name of the resource, which is never created
  */

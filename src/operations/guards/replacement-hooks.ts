@@ -1,6 +1,7 @@
 /**
- * Hooks that protect the secrets and machines of a deployed cluster from replacements by changes, `--replace`, or a new
- * provider version. The checks before the first resource find most causes earlier and explain them better.
+ * Pulumi hooks that refuse to replace the secrets and machines of a deployed cluster, whether the cause is an edit,
+ * `--replace` or a new version of a Pulumi provider. They are a last defense: the checks at the start of a run find
+ * most causes earlier, and explain them better.
  */
 
 import type * as pulumi from "@pulumi/pulumi";
@@ -42,16 +43,17 @@ export function replacedMachine(name: string): string {
 
 /**
  * Creates the hook for the deletion of machines, which protects those whose nodes are still planned.
- * @returns the hook, and the names of machines whose registration has returned
+ * @returns the hook, and a set to which the caller must add each machine once Pulumi has registered it
  */
 export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProtected: boolean, stack: DeployedStack) {
   const registered = new Set<string>();
   const problemOf = async ({ name }: Step) => {
     if (!nodes.some((node) => node.name === name)) return undefined;
-    // The engine deletes a replaced machine before its registration returns. A destroy deletes machines afterwards.
+    // A registered machine is deleted by a destroy. A replacement deletes it before its registration returns.
     if (registered.has(name)) {
       if (isProtected) return `cluster ${cluster} is protected; set \`protect: false\` to destroy it`;
-      // The deletion guard does not depend on the machines of an `up` that has failed.
+      // Refuse to delete a single machine. The resource that normally refuses a partial destroy (the deletion guard)
+      // does not cover the machines of an `up` that has failed.
       return stack.isReplaced()
         ? `${name} is only deleted with its whole cluster; to delete it alone, remove the node from ${settingsPlace()} and run \`up\``
         : undefined;

@@ -1,4 +1,4 @@
-/** Asks control plane nodes whether they belong to the cluster in a state. Nodes that do not answer prove nothing. */
+/** Asks control plane nodes whether they belong to the cluster in Pulumi's state. A missing answer proves nothing. */
 
 import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
@@ -7,13 +7,14 @@ import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
-/** Time for all answers. Previews often run without access to the nodes. */
+/** Time limit for all answers. It is short, because previews often run without access to the nodes. */
 const answerMs = 4_000;
 
 type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
 
 /**
- * `own` accepts the credentials of the state, `foreign` has those of another cluster, and `empty` has no configuration.
+ * An `own` node accepts the credentials in the state, a `foreign` node belongs to another cluster, and an `empty` node
+ * has no configuration.
  */
 export type Ownership = "own" | "foreign" | "empty" | "unknown";
 
@@ -33,7 +34,10 @@ export async function ownershipOf(cluster: Access, nodes: readonly NodeAddress[]
   return new Map(answers);
 }
 
-/** In maintenance mode, a machine also has an unknown certificate, but it requires none from its clients. */
+/**
+ * Asks one node. A foreign node and an empty one (in maintenance mode) both present an untrusted certificate, so a
+ * second request tells them apart: only the empty one requires no client certificate.
+ */
 export async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Promise<Ownership> {
   const refusal = await talosctl.machineStatus(node).then(() => undefined, messageOf);
   if (refusal === undefined) return "own";
@@ -44,11 +48,11 @@ export async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Pr
   );
 }
 
-/** Returns the names of the etcd members that the holder of an address reports; empty if it does not answer. */
+/** Returns the names of the etcd members that the node at an address reports; empty if it does not answer. */
 export async function membersAt(cluster: Access, address: string): Promise<string[]> {
   const members = await ask(cluster, AbortSignal.timeout(answerMs), async (talosctl) => {
     const seen = await observe(() => talosctl.etcdMembers({ name: "the endpoint", address }));
-    // Nothing answers at the endpoint of a lost cluster, and its repair must stay possible.
+    // Don't fail: nothing answers at the endpoint of a lost cluster, and its repair must stay possible.
     return seen.isKnown ? seen.value : [];
   });
   return members.map(({ hostname }) => hostname);

@@ -10,31 +10,31 @@ import { controlPlaneTaint } from "../../model/scheduling.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import type { Harm, Holding, Spread, StorageNode, Toleration } from "../observed/storage/volume-types.ts";
 
-/** A node before and after a run. Taints are the keys of those that keep pods away. */
+/** A node before and after a run. Its taints are listed by key, and only if they keep pods away. */
 export interface FitNode {
   name: string;
   taints: readonly string[];
-  /** @default Kubernetes does not have the node yet */
+  /** Taints before the run; absent if the node has not joined Kubernetes yet. */
   currentTaints?: readonly string[];
   isOffline: boolean;
   /** False if it certainly has no disk except that of the system. */
   canHaveDevice: boolean;
-  /** @default its name */
+  /** Failure zone of the node. @default the node's name */
   zone?: string;
 }
 
-/** The layout of a storage, as the values of its add-on set it. */
+/** The replica counts and tolerations of Longhorn or Ceph, as the Helm values of its add-on set them. */
 export interface StorageLayout {
   /** As in {@link Holding.driver}. */
   driver: string;
   tolerations: readonly Toleration[];
-  /** Number of copies by their subject: `new volumes`, `the pool ceph-block`. */
+  /** Number of copies, by the thing that the number applies to: `new volumes`, `the pool ceph-block`. */
   copies: Readonly<Record<string, number>>;
 }
 
 export interface FitPlan {
   nodes: readonly FitNode[];
-  /** Other storages keep the layout that they have. */
+  /** Planned layouts of the storage add-ons. Storage systems that are not listed keep their live layout. */
   storages: readonly (StorageLayout & { addon: string; before?: StorageLayout })[];
   /** Whether the run begins an upgrade whose reboots wait for the storage. */
   reboots: boolean;
@@ -46,7 +46,7 @@ export interface Shortage {
   places: string[];
   /** Whether too few copies are left for a reboot. */
   blocksReboots: boolean;
-  /** The reason and the way out; the names of the volumes stand between them. */
+  /** The message's reason (`before`) and advice (`after`). The names of the volumes go between them. */
   before: string;
   after: string;
 }
@@ -79,7 +79,10 @@ export function unchangedNodes(nodes: readonly StorageNode[], offline: readonly 
   });
 }
 
-/** Returns undefined if there are enough nodes. @param layout after the run. @default it stays */
+/**
+ * Returns undefined if enough nodes can hold the copies of some volumes.
+ * @param layout the storage layout after the run. @default the live layout
+ */
 export function shortageOf(holding: Holding, nodes: readonly FitNode[], layout?: StorageLayout): Shortage | undefined {
   const { spread } = holding;
   if (!spread) return undefined;
@@ -128,7 +131,7 @@ function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): St
     return [{ isRefused, before, volumes, after }];
   }
   if (!shortage) return [];
-  // New nodes can only join after the upgrade.
+  // Only count the nodes that have joined, because new nodes can only join after the upgrade.
   const present = nodes.filter(({ currentTaints }) => currentTaints);
   const isRefused = reboots && shortageOf(holding, present, layout)?.blocksReboots === true;
   const effect = isRefused
@@ -171,7 +174,7 @@ function layoutWarnings({ storages, nodes }: FitPlan): string[] {
 }
 
 function canHaveCopy(node: FitNode, holding: Holding, spread: Spread, layout?: StorageLayout): boolean {
-  // Pods that run stay on a node that gets a taint.
+  // A node keeps counting for the copy that it has, unless this run makes the storage's pods unable to start there.
   if (hasCopy(node, holding)) return !isClosing(node, spread, layout);
   if (untolerated(node.taints, layout?.tolerations ?? spread.tolerations).length > 0) return false;
   if (!node.canHaveDevice && holding.copies.every(({ isDevice }) => isDevice)) return false;

@@ -18,7 +18,7 @@ export interface ServingNode extends LabeledNode {
 
 interface NodeChange {
   before: readonly ServingNode[];
-  /** Returns the nodes after the change; the worst case for the volume if another tool chooses them. */
+  /** Returns the nodes after the change. If another tool chooses which nodes go, assumes the worst for this volume. */
   after: (volume: RestrictedVolume) => readonly ServingNode[];
   /** `rollout.trustedVolumeDrivers`. @default none */
   trustedVolumeDrivers?: readonly string[];

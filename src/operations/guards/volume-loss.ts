@@ -1,4 +1,4 @@
-/** Decides whether a node can lose its disks. Pure functions. */
+/** Decides whether erasing a node's disks would lose the data of a persistent volume. Pure functions. */
 
 import { rolloutSetting } from "../../config/rollout.ts";
 import type { NodePlan } from "../../model/facts.ts";
@@ -7,7 +7,7 @@ import type { Mounts } from "../observed/storage/volume-mounts.ts";
 import type { Copy, VolumeCopies } from "../observed/storage/volume-types.ts";
 
 export type DiskPlan = Pick<NodePlan, "vm" | "settings"> & {
-  /** As reported by the node. @default unknown */
+  /** The kind of disk under each mounted folder, as the node reports it. @default unknown */
   mounts?: Mounts;
   /** Folders that cannot be decrypted without the system disk. @default none */
   locked?: string[];
@@ -15,7 +15,7 @@ export type DiskPlan = Pick<NodePlan, "vm" | "settings"> & {
 
 export interface Erasure {
   node: string;
-  /** Plan of a node that only loses its system disk. @default it loses all disks */
+  /** The node's disk layout, if only its system disk is erased. @default all its disks are erased */
   keepsDataDisks?: DiskPlan;
   /** Other nodes that lose all their disks in the same run. @default none */
   leaving?: readonly string[];
@@ -25,7 +25,7 @@ export interface Erasure {
 
 const setting = (): string => rolloutSetting("trustedVolumeDrivers");
 
-/** Returns why a node must keep its disks, with the way out; undefined if no data is lost. */
+/** Returns why a node must keep its disks, and how the user can proceed; undefined if no data is lost. */
 export function volumeLoss(seen: Observation<VolumeCopies>, erasure: Erasure): string | undefined {
   const { node, keepsDataDisks, leaving = [], trustedVolumeDrivers: trusted = [] } = erasure;
   if (!seen.isKnown) {
@@ -82,7 +82,10 @@ function listOf(names: string[]): string {
 
 type Disk = "system" | "data" | "locked" | "unknown";
 
-/** Talos mounts user volumes in `/var/mnt/<name>`; other folders are on the system disk, unless the node reports a mount. */
+/**
+ * Returns the kind of disk that holds a copy of a volume. The node's reported mounts decide. Without them, user volumes
+ * are in `/var/mnt/<name>`, and all other folders are on the system disk.
+ */
 export function diskOf(
   { path, isDevice }: Pick<Copy, "path" | "isDevice">,
   { vm, settings, mounts, locked = [] }: DiskPlan,
@@ -97,7 +100,7 @@ export function diskOf(
   if (isDevice) return "data";
   if (path === undefined) return "unknown";
   const volume = settings.userVolumes?.find(({ name }) => `${path}/`.startsWith(`/var/mnt/${name}/`));
-  // A patch can define further user volumes.
+  // A folder in /var/mnt that the settings don't list can be a user volume from a patch, on any disk.
   if (!volume) return path.startsWith("/var/mnt/") ? "unknown" : "system";
   if (/(?<!!\s*)system_disk/.test(volume.diskMatch)) return "system";
   // The node has not mounted the volume, for example because it is not deployed yet.

@@ -6,7 +6,7 @@ import { withKubectl } from "../clients/kubectl.ts";
 import { findObject } from "../clients/write-objects.ts";
 import { readCredentials } from "./running-cluster.ts";
 
-/** Time for Git to create a cluster, or for its first control plane to start, in seconds. */
+/** Seconds to wait for Argo CD or Flux to create a cluster from Git, or for its first control plane to start. */
 const startSeconds = 1800;
 
 /** Returns the UID of the `Cluster`, which changes when the cluster is created again; undefined if there is none. */
@@ -18,7 +18,10 @@ export async function readClusterUid(management: KubeconfigText, name: string): 
   return found?.metadata.uid;
 }
 
-/** @param hint for a cluster that does not appear */
+/**
+ * Waits until the `Cluster` exists, and returns its UID.
+ * @param hint advice in the error if it does not appear
+ */
 export async function waitForClusterUid(management: KubeconfigText, name: string, hint: string): Promise<string> {
   let uid: string | undefined;
   await requireWithin(startSeconds, async () => {

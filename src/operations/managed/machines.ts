@@ -16,10 +16,13 @@ const drainHook = "pre-drain.delete.hook.machine.cluster.x-k8s.io";
 export const lastCopyHook: string = `${drainHook}/orrery-last-copy`;
 export const successorHook: string = `${drainHook}/orrery-successor`;
 
-/** First value of {@link lastCopyHook}. Every deletion has it for a moment, so it is not a sign of data. */
+/**
+ * Initial value of {@link lastCopyHook}, the hook that holds a machine until it is known not to have the only copy of a
+ * volume. Every deletion has this value for a moment, so it does not mean that the machine has data.
+ */
 const unchecked = "its volumes have not been checked yet";
 
-/** The health check ignores a machine with this annotation. Orrery sets it to its own name. */
+/** A MachineHealthCheck does not replace a machine with this annotation. Orrery sets it to `orrery`. */
 export const skipAnnotation = "cluster.x-k8s.io/skip-remediation";
 
 /** Returns the entry of `allowDataLoss` for a machine. */
@@ -35,11 +38,11 @@ export interface Machine {
   group: string;
   /** Name of the MachineSet of a worker. There is one for each template. @default none */
   set?: string;
-  /** Name of its node. @default it has never joined */
+  /** Name of its node; absent if it has never joined. */
   node?: string;
-  /** Name of its VM. That of a control plane differs from `name`. @default it has none yet */
+  /** Name of its VM, which differs from `name` for a control plane; absent until the machine reports it. */
   hostName?: string;
-  /** @default it has none yet */
+  /** IP address; absent until the machine reports one. */
   address?: string;
   /** Whether the machine is ready and is not being deleted. */
   ready: boolean;
@@ -48,7 +51,7 @@ export interface Machine {
   isKept?: true;
   /** Whether all hooks have released it, and Cluster API evicts its pods. @default false */
   isDraining?: true;
-  /** Whether the loop over machines checks its volumes before it is deleted. @default false */
+  /** Whether it has the hook that delays its deletion until its volumes are checked. @default false */
   hasLastCopyHook?: true;
   /** Whether a user has chosen it for the next scaling down. */
   goesFirst: boolean;
@@ -78,7 +81,7 @@ export function machineOf({ metadata, spec, status }: MachineObject): Machine {
   const { labels = {} } = metadata;
   const controlPlane = "cluster.x-k8s.io/control-plane" in labels;
   const set = labels["cluster.x-k8s.io/set-name"];
-  // A worker that waits for its successor has lost the label.
+  // A worker that waits for its replacement has lost the deployment label, so derive the value from its name.
   const deployment = labels["cluster.x-k8s.io/deployment-name"] ?? (set ?? metadata.name).replace(/-[^-]+$/, "");
   return {
     name: metadata.name,

@@ -15,7 +15,7 @@ type PlanesObject = { spec?: { replicas?: number; controlPlaneConfig?: { control
 
 /** Access to a management cluster. */
 export interface Management {
-  /** Selects the `talosctl` for a downstream cluster whose own version is unknown. */
+  /** Talos version that selects the `talosctl` binary if a downstream cluster's own version is unknown. */
   talos: string;
   kubectl: Kubectl;
 }
@@ -51,7 +51,7 @@ export function readPlanes(management: Kubectl, cluster: string): Promise<Planes
 
 /**
  * Returns a downstream cluster whose nodes are already known.
- * It keeps credentials that it has read, so the management cluster can then stop.
+ * Credentials are cached once they are read, so they stay available if the management cluster goes down.
  */
 export function downstreamCluster({ talos, kubectl }: Management, name: string, nodes: GateNode[]): RunningCluster {
   const files: Partial<Record<CredentialFile, Promise<string>>> = {};
@@ -82,7 +82,10 @@ export async function inDownstream<T>(
   return withKubectl(await readCredentials(management, cluster, "kubeconfig"), "its Kubernetes API", work);
 }
 
-/** @param kubeconfig path of the management cluster's file */
+/**
+ * Reads the credentials of a downstream cluster.
+ * @param kubeconfig path of the management cluster's kubeconfig
+ */
 export function readCredentialsWith(
   kubeconfig: KubeconfigPath,
   cluster: string,

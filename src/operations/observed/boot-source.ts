@@ -23,6 +23,7 @@ function bootSourceOf(cmdline: string, { bootedWithUKI, secureBoot }: TalosSpecs
   // GRUB and PXELINUX name the kernel. An installed Talos has the slots A and B.
   if (kernel) return /^\/[AB]\/vmlinuz$/.test(kernel) ? "disk" : "elsewhere";
   if (/^[^=\s]+ |(^| )initrd=/.test(cmdline)) return "elsewhere";
-  // With a BIOS, iPXE looks like kexec. With Secure Boot, an image ignores the command line of its loader.
+  // Only a UKI boot without Secure Boot proves the disk. With a BIOS, iPXE looks like kexec, and with Secure Boot, the
+  // image ignores the command line in which iPXE would leave its trace.
   return bootedWithUKI && !secureBoot ? "disk" : "unknown";
 }

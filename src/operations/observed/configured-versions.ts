@@ -5,7 +5,7 @@ import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 interface ConfiguredVersions {
   /** Installer reference, which can have a digest. */
   installer: string;
-  /** Schematic of the installer; undefined if no Image Factory has built it. */
+  /** ID of the installer's Image Factory schematic (its list of customizations); undefined for other images. */
   schematic?: string;
   /** Kubernetes version, such as `1.32.10`. On control planes, that of the API server. */
   kubernetes: string;
@@ -62,14 +62,15 @@ export function sameVersions(a: ConfiguredVersions, b: ConfiguredVersions): bool
 }
 
 /**
- * Returns whether a node runs the requested Talos version and schematic. Without a schematic, compares the requested
- * installer with the one in the node's configuration. If that one has another Talos version than the node, the result
- * is true: an interrupted upgrade has installed the new system, but has not updated the configuration. If only the
- * extensions of such an image have changed, an interrupted upgrade is therefore repeated.
+ * Returns whether a node runs the requested Talos version and schematic. If the requested installer has no schematic,
+ * it is compared with the installer in the node's configuration. If the configured installer names another Talos
+ * version than the node runs, the result is true: an interrupted upgrade has installed the new system, but has not
+ * updated the configuration. An interrupted upgrade that only changed the extensions can't be detected that way, and is
+ * repeated.
  */
 export function runsSystem(running: RunningVersions, talos: string, wanted: ConfiguredVersions): boolean {
   if (running.talos !== talos) return false;
-  // Talos' own images have no schematic, but `talosctl gen config` names the factory's installer with the same content.
+  // Treat Talos' own images, which have no schematic, as equal to the empty schematic that `talosctl gen config` uses.
   const isPlain =
     !running.schematic && wanted.schematic === emptySchematic && tagOf(running.installer) === tagOf(wanted.installer);
   if (wanted.schematic) return running.schematic === wanted.schematic || isPlain;

@@ -10,7 +10,7 @@ import { reasonOf, type ToolResult, ToolTimeout } from "../../util/run-tool.ts";
 import { parseResources } from "../clients/talos-resources.ts";
 import { failure, type NodeAddress, type Talosctl } from "../clients/talosctl.ts";
 
-/** A lookup fails after two attempts of five seconds. */
+/** Time limit for a probe. It must exceed the two attempts of five seconds after which a DNS lookup fails. */
 const probeSeconds = 15;
 
 /** A tag that no image has, so that a pull asks the registry and downloads nothing. */

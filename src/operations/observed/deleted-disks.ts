@@ -24,7 +24,7 @@ export interface DeletedVm extends VmAddress {
   config: VmConfig;
   /** Whether its deletion includes the volumes that it does not refer to. */
   deletesUnreferenced: boolean;
-  /** Of its cluster. @default none */
+  /** The disk encryption of its cluster. @default none */
   diskEncryption?: DiskEncryption;
 }
 
@@ -46,7 +46,8 @@ function keyNote({ diskEncryption, config }: DeletedVm): string {
 export function disksDeletedWith(vm: DeletedVm, sizes: VolumeSizes, deployed: Deployed, cause: Cause): Finding[] {
   const { name, vmId, config } = vm;
   const known = ownDisksOf(deployed, name);
-  // A command that runs no program has the record of the last `up`.
+  // Outside of Pulumi's program, the stored list of the VM's own disks dates from the last `up`, so check it against
+  // the disks of the VM resource in the state.
   const stored = storedDisks(deployed, name);
   const wanted = known.filter((disk) => at(stored, disk));
   const evidence = { before: deployed.vmRecords?.vms[name], wanted, stored, isImported: false };
@@ -89,7 +90,7 @@ export function disksDeletedWith(vm: DeletedVm, sizes: VolumeSizes, deployed: De
 export function unreferencedProblems(vm: DeletedVm, sizes: VolumeSizes, known: readonly string[]): string[] {
   const { name, vmId, host, config } = vm;
   const referenced = [...volumesIn(config).map(({ volume }) => volume), ...known];
-  // Snapshots and backups refer to their volumes in sections of their own.
+  // Skip the volumes of snapshots and backups, which the VM's configuration lists in separate sections.
   const isDisk = (volume: string, bytes: number): boolean =>
     !/-\d+-(state|fleece)-/.test(volume) && bytes > firmwareBytes;
   return [...sizes]

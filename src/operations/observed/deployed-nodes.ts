@@ -33,7 +33,10 @@ export function clusterInState(deployed: MaybeObserved, name = ""): RunningClust
   };
 }
 
-/** @param otherwise result of a preview without talosctl */
+/**
+ * Runs `work` with the credentials in the state.
+ * @param otherwise result if talosctl fails or is missing. @default throws
+ */
 export function withTalosctl<T>(
   talos: string,
   { talosconfig }: Deployed,

@@ -10,9 +10,10 @@ export function sizeChanges(stored: readonly StoredNode[], wanted: readonly Node
   return wanted.flatMap(({ name, vm, settings }) => {
     const { size, disks = [] } = byName.get(name) ?? {};
     if (!vm || !size) return [];
-    // Without `sockets` in the stack file, an imported VM keeps its own, and `cores` are those of each.
+    // Compare the cores per socket for an imported VM without `sockets` in the stack file, because it keeps its
+    // sockets.
     const cores = vm.isImported && !settings.sockets ? size.cores / size.sockets : size.cores;
-    // The disks of an imported VM can have other interfaces than the planned ones.
+    // Skip the disks of an imported VM, which can have other interfaces than the planned ones.
     const resized = (vm.isImported ? [] : vm.disks).flatMap(({ interface: slot, sizeGiB }) => {
       const before = disks.find((disk) => disk.interface === slot);
       if (!before) return `add disk ${slot} to ${name}`;

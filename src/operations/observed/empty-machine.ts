@@ -89,7 +89,7 @@ async function read(at: NodeAddress, talosctl: Talosctl): Promise<EmptyMachine> 
     memoryMiB: memory && memory.total / 1024,
     pciDevices,
     disks: await readDisks(at, talosctl),
-    // Every machine in maintenance mode asks DHCP, so its operators say nothing about the node.
+    // Pass no operators: every machine in maintenance mode uses DHCP, which doesn't mean that the node should.
     link: nodeLinkOf(address, { links, addresses, routes, operators: [] }, [address], ["ipv4"]),
     macAddresses: links.filter(({ type, kind }) => type === "ether" && !kind).map(({ hardwareAddr }) => hardwareAddr),
     nameServers: resolvers?.dnsServers ?? [],

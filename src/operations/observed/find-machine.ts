@@ -1,6 +1,6 @@
 /**
- * Finds the machine of a node. Bare metal can be at its `maintenanceAddress`: without a configuration, or with one that
- * selects none of its ports, because Talos then falls back to DHCP.
+ * Finds the machine of a node. A bare-metal machine can be at its `maintenanceAddress`, the address that DHCP gives it.
+ * That happens if it has no configuration, or one that selects none of its network ports.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network/operator_config.go.
  */
 
@@ -29,7 +29,7 @@ type Sought = Pick<GateNode, "name" | "address" | "leasedAddress" | "maintenance
 export async function findMachine(node: Sought, tools: Asking): Promise<Machine | undefined> {
   const answer = await answerOf(node, tools.talosctl);
   if ("status" in answer) return { at: node, status: answer.status };
-  // A faulty machine still holds the node's address, so a machine that waits elsewhere must not get it.
+  // Don't look elsewhere if a machine answers with an error: it holds the node's address, so no other may get that.
   if (isFaulty(answer) || node.maintenanceAddress === undefined) return undefined;
   const found = await machineAt({ name: node.name, address: node.maintenanceAddress }, tools);
   // A machine that cannot be identified can be any other one, so no step may act on it.
@@ -45,7 +45,7 @@ async function isMachineOf(node: Sought, { at, status }: Machine, tools: Asking)
   const { talosctl } = tools;
   if (status.stage === "maintenance")
     return Boolean(node.macAddresses?.length) && hasMacOf(node, await talosctl.links(at));
-  // A node with a second NIC can have both addresses, and has then only missed a request.
+  // Don't count a node that also has its own address, on a second NIC. It has then only missed the first request.
   return !(await otherNodeProblem(at, tools)) && !(await talosctl.addresses(at)).includes(node.address);
 }
 
@@ -66,10 +66,11 @@ export async function hasLeftMaintenance(
   const answer = await answerOf({ name, address }, talosctl);
   if (answer.kind === "running") {
     const { stage } = answer.status;
-    // A changed configuration must wait for the result of the installation.
+    // Return false while a node that the state already has is installing: its changed configuration must wait.
     return stage !== "resetting" && !(isRecorded && stage === "installing");
   }
-  // A worker only opens its API once the cluster has issued a certificate, which can be after the bootstrap of this run.
+  // A new worker's Talos API stays closed until the cluster has issued its certificate, which can be after this run's
+  // bootstrap. So a closed port counts as this worker, if nothing answers at `maintenanceAddress` anymore.
   if (answer.kind !== "closed" || role !== "worker" || isRecorded) return false;
   return (await answerOf({ name, address: maintenanceAddress }, talosctl)).kind === "silent";
 }
@@ -176,7 +177,7 @@ export async function secondMachineProblem(node: GateNode, tools: Asking): Promi
 }
 
 /**
- * Returns why a node of an unfinished cluster cannot get a configuration that the provider sends to its
+ * Returns why a node of an unfinished cluster cannot get the configuration that Pulumi's Talos provider sends to its
  * `maintenanceAddress`. Returns undefined if its installation has failed, so that it waits there again.
  */
 export async function movedProblem(node: GateNode, tools: Asking): Promise<string | undefined> {

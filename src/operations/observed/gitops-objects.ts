@@ -12,7 +12,7 @@ import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 
 export interface GitReader {
   engine: "argocd" | "flux";
-  /** Name for messages: `Application argocd/apps`. */
+  /** Name of the Application or Kustomization, for messages: `Application argocd/apps`. */
   name: string;
   /** IDs of the objects in Git, in Flux' format. */
   has: ReadonlySet<string>;

@@ -21,9 +21,12 @@ import { overwriteProblem, usedDiskProblem } from "./storage/volume-disks.ts";
 export interface Inspection {
   /** Why an installation would erase data, fail, or leave the machine without a network. @default it can begin */
   problem?: string;
-  /** A clause about the disk that will have Talos. @default unknown */
+  /** Text for the user about the disk that will have Talos: `installs Talos on /dev/sda (…)`. @default unknown */
   disk?: string;
-  /** Why a new node must not start from the disk that has Talos. A deployed one has run there before. @default it can */
+  /**
+   * Set if Talos is already on another disk than `installDisk` selects. That is only a problem for a new node, because
+   * a deployed one has run from that disk before.
+   */
   misplaced?: string;
   /** The Talos on its disk, if that is not the planned system. @default none */
   kept?: KeptSystem;
@@ -32,7 +35,8 @@ export interface Inspection {
 /**
  * Checks the bond, the firmware and the install disk of a machine before it gets its configuration.
  * @param at where the machine waits
- * @param configuration that it gets, which names the disk of a VM or a kept node. @default a kept node is refused
+ * @param configuration the machine configuration that it will get. It names the install disk of a VM, or of a node in
+ * `kept.nodes`. @default a node in `kept.nodes` is refused if it needs an installation
  * @throws Error if the machine does not answer, or has not read its disk
  */
 export async function inspectMachine(
@@ -67,7 +71,8 @@ async function bondProblem({ bondLinks }: GateNode, at: NodeAddress, talosctl: T
 }
 
 /**
- * Talos installs a signed system without Secure Boot too, and seals its TPM keys to that state, which is in PCR 7.
+ * Returns a problem if the firmware's Secure Boot state differs from `secureBoot`. Talos would install a signed system
+ * without Secure Boot too, and seal its TPM keys to that state (PCR 7).
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/tpm2.go, controllers/runtime/security_state.go.
  */
 async function firmwareProblem({ secureBoot }: GateNode, at: NodeAddress, talosctl: Talosctl) {
@@ -77,7 +82,8 @@ async function firmwareProblem({ secureBoot }: GateNode, at: NodeAddress, talosc
   if ((state.spec.secureBoot === true) === secureBoot) return undefined;
   if (!secureBoot)
     return "its firmware enforces Secure Boot, and would not start the unsigned system; set `secureBoot: true`, or turn Secure Boot off";
-  // The key of a surviving volume may only work without Secure Boot. `status` reports the running node instead.
+  // Accept a machine with an encrypted user or raw volume, whose key may only work without Secure Boot. `status`
+  // reports the node later instead.
   const volumes = await talosctl.volumes(at);
   if (volumes.some(({ format, label }) => format.startsWith("luks") && /^[ur]-/.test(label))) return undefined;
   return (
@@ -95,7 +101,7 @@ async function inspectDisk(
   const { name, installDisk, isKept } = node;
   const wanted = installDisk && !isKept ? installDisk : configuredDisk(configuration);
   const isVm = !installDisk && !isKept;
-  // Orrery's selector for a VM only matches its system disk, even if other disks are passed through.
+  // Skip the check for a VM with Orrery's own selector, which can only match the VM's system disk.
   if (isVm && (!wanted || (typeof wanted === "object" && wanted.busPath))) return {};
   const disks = await readDisks(at, talosctl);
   const command = (args: string): string =>

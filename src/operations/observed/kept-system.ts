@@ -1,7 +1,7 @@
 /**
  * Compares the Talos on the disk of a machine in maintenance mode with the planned system. A reset keeps Talos, and an
  * installed Talos skips its installer, so the node first starts with its old version, extensions and kernel arguments.
- * If it has booted from the network, that only shows at its next reboot.
+ * If the machine has booted from the network, the system on its disk only shows at its next reboot.
  * Source: github.com/siderolabs/talos, v1.14.1: `Install` in internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer.go.
  */
 import { kubernetesRange, minorNumber } from "../../config/compatibility.ts";
@@ -62,20 +62,20 @@ export async function keptDifference(
 ): Promise<string | undefined> {
   if (!system) return undefined;
   const wanted = schematicIn(system.installer);
-  // Talos' own images have no schematic.
+  // Talos' own images have no schematic, so they count as the empty one.
   const isOther = wanted !== undefined && wanted !== (image.schematic ?? emptySchematic);
   const texts = [
     ...(talos === system.talos ? [] : [`runs Talos ${talos} instead of ${system.talos}`]),
     ...(isOther ? [imageDifference(image, system)?.text ?? "runs another image"] : []),
   ];
   if (texts.length > 0) return texts.join(", and ");
-  // The configuration that named the old installer is gone, and only a schematic identifies an image.
+  // Without a schematic, a kept image can't be identified: the configuration that named its installer is gone.
   if (disk === "kept" && wanted === undefined) return "may run another image";
-  // A VM boots from its disk first.
+  // Skip the check of the boot source for a VM (no `macAddresses`), which always boots from its disk first.
   if (disk === "written" || !macAddresses) return undefined;
   const source = await readBootSource(at, talosctl);
   if (source === "elsewhere") return "has not booted from its disk, which can have another system";
-  // With two etcd members, neither can reboot, and an unknown boot source is no reason to refuse the node.
+  // Ignore an unknown boot source if etcd has two members: neither can reboot, and a doubt must not block the node.
   const canReboot = !(system.hasEtcdPair && role === "controlplane");
   return source === "unknown" && disk === "kept" && canReboot ? "may have another system on its disk" : undefined;
 }

@@ -35,7 +35,7 @@ async function objectsIn(kubectl: Kubectl, namespace: string): Promise<LiveObjec
     try {
       return await listObjects(kubectl, types.join(), "--namespace", namespace, "--show-managed-fields");
     } catch (error) {
-      // Another add-on can be uninstalled with its definitions at the same time.
+      // Retry if a type has disappeared: another add-on can be uninstalled with its CRDs at the same time.
       const left = await deletedTypes(kubectl);
       if (left.length >= types.length) throw error;
       return read(left);
@@ -55,7 +55,8 @@ async function deletedTypes(kubectl: Kubectl): Promise<string[]> {
       if (!(error instanceof ToolError)) throw error;
       const [, failures = ""] = error.stderr.split("unable to retrieve the complete list of server APIs:");
       const groups = failures.match(/(?<= )([a-z0-9.-]+\/)?v\d\w*(?=: )/g);
-      // These APIs store nothing, and the add-on that is removed can be their broken server.
+      // Ignore failures of the metrics APIs: they store nothing, and their broken server can be the add-on being
+      // removed.
       if (!groups?.every((group) => group.includes("metrics.k8s.io/"))) throw error;
       return error.answer?.stdout ?? "";
     },

@@ -33,7 +33,7 @@ export interface NodeReport {
 }
 
 interface DiagnosisOptions {
-  /** The `talosctl` of the node's cluster, for hints. @default that of the stack that hints are about */
+  /** The `talosctl` command to show in hints. @default the command for the current stack */
   command?: string;
   /** @default read from the node */
   status?: MachineStatus;
@@ -41,7 +41,7 @@ interface DiagnosisOptions {
 
 const quick = { timeoutSeconds: 10 };
 
-/** Number of nodes that are queried at once. Further ones usually have the same cause. */
+/** Maximum number of nodes to diagnose. Further ones usually have the same cause. */
 const mostNodes = 3;
 
 /** Age at which an error counts as resolved, measured from the end of the log. Talos repeats lasting errors sooner. */
@@ -58,7 +58,10 @@ const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
 const pullError = new RegExp(
   `retrying error: (failed to pull (?!.*(?:context canceled|commit failed: EOF|:${probeTag})).*)`,
 );
-/** Source: github.com/siderolabs/talos, v1.14.9: controllers/hardware/pcr_status.go. */
+/**
+ * Matches the log line that names the volumes for which Talos waits before it locks the TPM.
+ * Source: github.com/siderolabs/talos, v1.14.9: controllers/hardware/pcr_status.go.
+ */
 const volumeWait = /TPM is not locked yet.*"waiting_for": \[(.*)\]/;
 const ntsError = /^NTS session (refresh )?for /;
 const installerError = /(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/;
@@ -86,8 +89,8 @@ export async function diagnoseNodes(nodes: NodeAddress[], talosctl: Talosctl, co
 }
 
 /**
- * Returns whether a node that is ready has lost its DNS or NTP servers. That costs two parallel requests, unless its logs end
- * with such an error. Never throws, and returns nothing if the node does not answer.
+ * Returns a cause if a node that is ready has lost its DNS or NTP servers. It reads two logs, and only probes the
+ * servers if a log shows such an error. Never throws, and returns nothing if the node does not answer.
  */
 export async function diagnoseUplink(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
   const causes = await Promise.all([lostTime(node, talosctl), lostDns(node, talosctl)]);
@@ -113,7 +116,7 @@ async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCaus
   // Confirm the error with a probe. Talos logs no success, and logs one server's error even while another one works.
   const probe = await observe(() => timeProblem(node, talosctl));
   if (probe.isKnown && probe.value) return [timeCause(node, "it reaches no NTP server", probe.value)];
-  // The probe uses plain NTP, so it misses a blocked key exchange. Talos does log the success of that.
+  // The probe uses plain NTP, so it misses a blocked NTS key exchange. Check the log for a later successful one.
   const lacksSession = ntsError.test(logged) && log.lastIndexOf("established NTS session") < log.lastIndexOf(logged);
   return lacksSession ? [timeCause(node, "its clock does not synchronize", logged)] : [];
 }
@@ -155,7 +158,10 @@ export function causesIn(
   return causes;
 }
 
-/** Talos only reports the exit code of its installer, which logs its own error last, and without the tag of Talos. */
+/**
+ * Returns why the installer has failed, if it has. Talos only reports the exit code, so the error is taken from the
+ * last log line without the tag `[talos]`, which the installer has written.
+ */
 export function installerCause({ name }: NodeAddress, log: string): NodeCause | undefined {
   const failure = lastError(log, installerError);
   if (!failure) return undefined;

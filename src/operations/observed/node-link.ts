@@ -6,7 +6,7 @@ import type { AddressStatus, RouteStatus, TalosSpecs } from "../clients/talos-re
 
 type Link = TalosSpecs["links"] & { id: string };
 
-/** Resources of Talos. */
+/** The network resources that Talos reports for a node. */
 export interface NetworkStatus {
   links: Link[];
   addresses: AddressStatus[];
@@ -28,14 +28,15 @@ export interface NodeLink {
   portAddress: string;
   /** Whether it is a port, a bond, or a VLAN on either, which the keys of a stack file can describe. */
   isSimple: boolean;
-  /** Settings for an entry of `metal`. */
+  /** The settings that describe this link in a stack file's entry under `metal`. */
   settings: Pick<MetalNode, "macAddress" | "interface" | "bond" | "vlanId" | "dhcp">;
 }
 
-/** A container has a veth instead of a physical link. */
+/** Link kinds that count as a network port: physical (empty kind), or a veth if Talos runs in a container. */
 const portKinds = ["", "veth"];
 
 /**
+ * Returns the link that has a node's Kubernetes addresses.
  * @param internal addresses of the node in Kubernetes
  * @param ranges from which the kubelet chooses them
  * @throws Error if the node has no address of the first family
@@ -63,7 +64,7 @@ export function nodeLinkOf(
   });
   const base = (link.kind === "vlan" && status.links.find(({ index }) => index === link.linkIndex)) || link;
   const ports = status.links.filter(({ masterIndex }) => masterIndex !== undefined && masterIndex === base.index);
-  // Names of ports can change with the image.
+  // Prefer the permanent MAC addresses of a bond's ports, because their names can change with the image.
   const links = ports.every((port) => port.permanentAddr)
     ? ports.map((port) => port.permanentAddr ?? "")
     : ports.map(({ id }) => id);
@@ -86,7 +87,10 @@ export function nodeLinkOf(
   };
 }
 
-/** A mesh VPN gives each node a single address. Its network is then the kubelet's range, or else the /24 or /64 around it. */
+/**
+ * Returns the subnet of an address. For a single address (/32 or /128), as a mesh VPN assigns it, returns the kubelet's
+ * range that contains it, or else the /24 or /64 around it.
+ */
 function subnetOf(cidr: string, ranges: string[]): string {
   const own = parseRange(cidr);
   if (own.first !== own.last) return own.cidr;

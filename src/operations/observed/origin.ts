@@ -17,9 +17,12 @@ interface Origin {
   kind: "orrery" | "controller" | "helm" | "argocd" | "flux" | "sveltos" | "user";
   /** True if a controller maintains it for another object. Other objects of controllers can outlive them. */
   isDerived: boolean;
-  /** The Helm release that has applied the object, or whose record it is. */
+  /** The Helm release that has applied the object, or whose release Secret the object is. */
   release?: Release;
-  /** This name and the next one start with `<namespace>/`, unless that is the namespace in which Orrery creates them. */
+  /**
+   * Names of the Argo CD Application and the Flux Kustomization that apply the object. Each starts with `<namespace>/`,
+   * unless that is the tool's usual namespace.
+   */
   application?: string;
   kustomization?: string;
   /** True if its Application exists, and is not one that Orrery has written for an add-on. */
@@ -43,7 +46,7 @@ type Marked = Partial<Pick<KubernetesObject, "apiVersion" | "kind">> & Pick<Live
 /** Label of the objects that Orrery writes for Argo CD, Flux and Sveltos. */
 export const partOf = { "app.kubernetes.io/part-of": "orrery-platform" } as const;
 
-/** Its value is `<application>:<group>/<kind>:<namespace>/<name>`. */
+/** Argo CD's tracking annotation. Its value is `<application>:<group>/<kind>:<namespace>/<name>`. */
 export const trackingAnnotation = "argocd.argoproj.io/tracking-id";
 
 const [releaseName, releaseNamespace] = ["meta.helm.sh/release-name", "meta.helm.sh/release-namespace"];
@@ -59,10 +62,14 @@ const userTools =
 /** The folders that `render` writes for Argo CD. Orrery's Applications for them have the same names. */
 const renderedFolders = ["platform", "downstream"];
 
-/** The first sync wave of downstream clusters. */
+/** The first Argo CD sync wave that Orrery gives the objects of downstream clusters. */
 const downstreamWave = 999;
 
-/** @param deliverers the cluster's Applications, which show who applies the rendered files. @default known by name */
+/**
+ * Returns the tools that manage an object.
+ * @param deliverers the cluster's Applications, which show whether one applies the files that `render` writes.
+ * @default such Applications are recognized by their names
+ */
 export function originOf(object: Marked, deliverers: readonly LiveObject[] = []): Origin {
   const { labels = {}, annotations = {}, namespace } = object.metadata;
   const [name, kustomization] = [annotations[releaseName], labels["kustomize.toolkit.fluxcd.io/name"]];
@@ -111,7 +118,10 @@ export function releaseAnnotations(name: string, namespace: string): Record<stri
   return { [releaseName]: name, [releaseNamespace]: namespace };
 }
 
-/** Rook 1.19 creates its CSI drivers and their settings itself, and marks them for a Helm release that does not exist. */
+/**
+ * Returns whether Rook has created an object. Rook 1.19 creates its CSI drivers and their settings itself, but marks
+ * them as part of a Helm release that does not exist.
+ */
 export function isFromRook(object: Marked): boolean {
   return groupOf(object.apiVersion ?? "") === "csi.ceph.io" && managersOf(object).includes("rook");
 }
@@ -178,7 +188,7 @@ function isRendered(object: Marked, marks: Omit<Origin, "kind">, deliverers: rea
   const { annotations = {} } = object.metadata;
   const options = annotations["argocd.argoproj.io/sync-options"] ?? "";
   const wave = Number(annotations["argocd.argoproj.io/sync-wave"]);
-  // The two uses of `inWave`: for add-ons, and for downstream clusters.
+  // These patterns match the annotations that `inWave` writes for add-ons and for downstream clusters.
   const isOfAnAddon = /^Prune=\w+,SkipDryRunOnMissingResource=true$/.test(options) && Number.isInteger(wave);
   const isOfCluster = options.endsWith("SkipDryRunOnMissingResource=true") && wave >= downstreamWave;
   if (!isOfAnAddon && !isOfCluster) return false;
@@ -197,7 +207,8 @@ function appliesRenderedFiles(name: string, deliverers: readonly LiveObject[]): 
   return (
     source("directory", "include").includes("platform/") ||
     (isOfFolder && renderedFolders.includes(name)) ||
-    // One Application can read both the user's files and the rendered ones, and their objects then look the same.
+    // If one Application reads both the user's files and the rendered ones, their objects look the same, and count as
+    // rendered.
     /clusters\/[^/]+\/apps(\/platform|\/downstream)?\/?$/.test(source("path")) ||
     deliverers.some((each) => hasOwnLabel(each) && applicationOf(each) === name)
   );

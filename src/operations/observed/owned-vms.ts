@@ -1,4 +1,7 @@
-/** Observes whether the VMs that a stack expects are its own. */
+/**
+ * Checks whether the VMs that a stack expects in Proxmox VE are its own. A "claim" describes one expected VM. If the
+ * VM's configuration leaves a doubt, the node is asked for its SMBIOS UUID.
+ */
 
 import type { Deployed } from "../../model/facts.ts";
 import type { Observation } from "../../model/observation.ts";
@@ -25,7 +28,7 @@ export interface OwnedVm<Claim extends VmClaim = VmClaim> {
 
 export interface ObservedVms<Claim extends VmClaim> {
   owned: OwnedVm<Claim>[];
-  /** @default Proxmox VE does not answer */
+  /** The VMs that were read; absent if Proxmox VE does not answer. */
   seen?: IdentifiedVms;
 }
 
@@ -34,11 +37,14 @@ interface OwnershipSources {
   inventory: Observation<Inventory>;
   /** Returns the cluster with its credentials. It is only called if a node must be queried. */
   cluster: () => Promise<Deployed>;
-  /** Whether a node without a record is queried even if its VM has the planned MAC address, as a first record requires. */
+  /**
+   * Whether the caller will store the VMs' identities in Pulumi's state. A node without a stored identity is then
+   * queried even if its VM has the planned MAC address.
+   */
   writesRecords: boolean;
 }
 
-/** Time for the answers of some nodes. Previews often run without access to them. */
+/** Time limit for one batch of nodes. It is short, because previews often run without access to the nodes. */
 const answerMs = 4_000;
 const parallelNodes = 8;
 
@@ -79,7 +85,9 @@ function needsAnswer({ claim, ownership }: OwnedVm, writesRecords: boolean): boo
   return guest?.status === "running" && (ownership.kind === "copied" || !isRecorded(claim));
 }
 
-/** A node that does not answer proves nothing, and neither does a missing `talosctl`. */
+/**
+ * Returns the SMBIOS UUIDs that the nodes report. Leaves out nodes that don't answer, and all if `talosctl` is missing.
+ */
 async function reportedUuids(claims: VmClaim[], cluster: OwnershipSources["cluster"]): Promise<Map<VmClaim, string>> {
   const found = new Map<VmClaim, string>();
   const running = await observe(async () => clusterInState(await cluster()));

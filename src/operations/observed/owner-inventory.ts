@@ -34,7 +34,7 @@ export interface ChartPlace {
 export interface LiveRelease extends ChartPlace {
   /** False if its last operation has failed or was interrupted. */
   isDeployed: boolean;
-  /** Field managers of its records. */
+  /** Field managers of the Secrets in which Helm stores its revisions. */
   managers: string[];
   /** Whether its chart has the folder `crds`, whose objects Helm does not mark. @default false */
   hasDefinitions?: boolean;
@@ -56,9 +56,9 @@ export interface Inventory {
 
 export interface InventoryRequest {
   objects: readonly ObjectIdentity[];
-  /** Which records of Helm to read; each has up to 1 MB. With `none`, workloads are not read either. */
+  /** Which of Helm's release Secrets to read; each has up to 1 MB. With `none`, workloads are not read either. */
   records: "none" | "current" | "all";
-  /** Whether to read `clusterWide`, which is large because of the definitions. @default false */
+  /** Whether to read `clusterWide`, which is large because of the CRDs. @default false */
   hasClusterWide?: boolean;
 }
 
@@ -103,7 +103,8 @@ export async function readInventory(kubectl: Kubectl, request: InventoryRequest)
     (await Promise.all(types.map((type) => get(type, "--all-namespaces")))).flat();
 
   const allNamespaces = await get("namespaces");
-  // kubectl also reports a missing type if it could not read the list of types.
+  // Every cluster has namespaces. Finding none means that API discovery failed, which kubectl reports as a missing
+  // type.
   if (allNamespaces.length === 0) throw new Error("the API server lists no namespaces");
   const namespaces = new Set(allNamespaces.map(({ metadata }) => metadata.name));
   const except = request.records === "all" ? [] : (["superseded"] as const);
@@ -115,7 +116,8 @@ export async function readInventory(kubectl: Kubectl, request: InventoryRequest)
   ]);
 
   const objects = new Map([...allNamespaces, ...workloads].map((object) => [idOfObject(object), object]));
-  // A custom add-on also sets its namespace on cluster-scoped custom resources, so these are always read.
+  // Skip objects whose namespace doesn't exist, but not those of API groups with a dot: they can be cluster-scoped,
+  // even though a custom add-on has set its namespace on them.
   const open = request.objects.filter(({ kind, apiVersion, metadata: { namespace = "default" } }) =>
     apiVersion.includes(".") ? true : kind !== "Namespace" && namespaces.has(namespace),
   );
@@ -212,7 +214,7 @@ function chartIn(record: HelmRecord): Pick<LiveRelease, "chart" | "version" | "h
     const hasDefinitions = files?.some(({ name }) => name.startsWith("crds/"));
     return { chart: metadata.name, version: metadata.version, hasDefinitions };
   } catch {
-    // The release still counts, by its name.
+    // Ignore a damaged Secret: the release is still listed, only without its chart.
     return {};
   }
 }

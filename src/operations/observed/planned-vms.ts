@@ -1,4 +1,4 @@
-/** Finds the VMs of planned nodes that a step can change without the provider. */
+/** Finds the VMs of planned nodes, for steps that change them through the Proxmox VE API instead of through Pulumi. */
 
 import type { Deployed } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
@@ -18,7 +18,7 @@ export async function ownVmsOf<Node extends PlannedNode>(
   deployed: Deployed | undefined,
   onUnknown?: (node: string, reason: string) => void,
 ): Promise<{ node: Node; guest: ListedGuest }[]> {
-  // No caller looks for a missing VM under another ID.
+  // `isNew` skips the search for a missing VM under other IDs, which no caller needs.
   const claims = nodes.flatMap((node) => {
     const claim = plannedClaim(deployed, node);
     return claim ? { ...claim, isNew: true as const, node } : [];

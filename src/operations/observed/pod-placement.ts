@@ -1,5 +1,6 @@
 /**
- * Explains why no node can run a pod, whatever it requests. Pure functions.
+ * Explains why a pod's node selector, affinity or tolerations fit no node. Resource requests are ignored. Pure
+ * functions.
  * Source: k8s.io/component-helpers, scheduling/corev1 (`nodeaffinity`, `FindMatchingUntoleratedTaint`).
  */
 import { keepsPodsAway } from "../../model/scheduling.ts";

@@ -18,7 +18,9 @@ export interface ExpectedSystem extends Versions {
 interface SystemDifference {
   /** Such as `runs Talos v1.14.1 instead of v1.14.2`. */
   text: string;
-  /** Whether an upgrade ends the difference, and not a downgrade or only the removal of what a user has added. */
+  /**
+   * True if the node only needs an upgrade. False if it needs a downgrade, or would only lose what a user has added.
+   */
   isBehind: boolean;
 }
 
@@ -31,7 +33,7 @@ export function storedSystem(deployed: Deployed, node: string, config?: ClusterC
   const { address, image } = deployed.nodes.get(node) ?? {};
   if (!release?.published || upgradingTo || address === undefined) return undefined;
   const { talos, kubernetes, published } = release;
-  // The record of a canary's image is for the previous release.
+  // A canary (a node that tries the next Talos first) gets no `content`: the stored one is for the previous version.
   if (canaries?.nodes.includes(node)) {
     return { talos: canaries.release.talos, kubernetes, installer: canaries.installers?.[node] ?? "" };
   }
@@ -70,7 +72,7 @@ export function imageDifference(running: RunningImage, expected: ExpectedSystem)
     ...(surplus.length > 0 ? [`also has ${surplus.join(", ")}`] : []),
   ];
   if (texts.length > 0) return { text: texts.join(", and "), isBehind: surplus.length === 0 };
-  // Talos' own images have no schematic.
+  // Talos' own images have no schematic to compare, so they count as equal.
   if (!running.schematic) return undefined;
   return { text: `runs the schematic ${running.schematic} instead of ${schematic}`, isBehind: false };
 }
@@ -108,7 +110,7 @@ function partsOnlyIn(one: Content, other: Content): string[] {
   const words = (one.kernelArguments ?? []).filter((word) => other.kernelArguments?.includes(word) === false);
   return [
     ...extensions.map((name) => `the extension ${name}`),
-    // The value can be a token.
+    // Hide the value, because it can be a token.
     ...words.map((word) => `the kernel argument ${word.replace(/=.*/s, "=...")}`),
     ...(one.overlay && one.overlay.name !== other.overlay?.name ? [`the overlay ${one.overlay.name}`] : []),
   ];

@@ -1,4 +1,4 @@
-/** Asks the nodes in the state of a stack what they run, before the program registers resources. */
+/** Asks the nodes in a stack's Pulumi state which versions and images they run, before any resource is registered. */
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import type { Deployed, Versions } from "../../model/facts.ts";
@@ -59,8 +59,9 @@ export function dependsOnNodes({ release, upgradingTo }: Deployed, next: Version
 }
 
 /**
- * Returns the deployed cluster with the versions of its nodes that are farthest from the next ones: no node can be
- * downgraded, and none must skip a version. Returns the same object if the state is right, or if no node answers.
+ * Returns the deployed cluster with its versions replaced by those running versions that are farthest from `next`, so
+ * that the caller can check that no node is downgraded or skips a version. Returns the same object if the state is
+ * right, or if no node answers.
  * The upgrade itself waits for all nodes, and checks each one again.
  */
 export async function withRunningVersions<T extends Deployed>(
@@ -74,7 +75,7 @@ export async function withRunningVersions<T extends Deployed>(
   if (systems.size === 0) return deployed;
   const versions = clusterInState(deployed).nodes.flatMap(({ name }): Versions[] => {
     const system = systems.get(name);
-    // An interrupted upgrade may not have reached a silent node.
+    // Assume the old versions for a node that doesn't answer: an interrupted upgrade may not have reached it.
     if (upgradingTo) return [system ?? release];
     if (!system) return [];
     const isCanary = canaries?.nodes.includes(name) && system.talos === canaries.release.talos;

@@ -5,7 +5,9 @@
 import { printable } from "../../config/printable.ts";
 import type { Disk } from "../clients/talos-resources.ts";
 
-/** Talos treats `*` as a wildcard, and the other characters would need escaping in YAML or CEL. */
+/**
+ * Values that are safe in a selector. Talos treats `*` as a wildcard, and quotes and backslashes would need escaping.
+ */
 const plain = /^[^*"'\\]+$/;
 
 function identityOf(disk: Disk, disks: readonly Disk[]): [key: string, value: string] | undefined {

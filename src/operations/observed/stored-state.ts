@@ -23,7 +23,7 @@ export interface StoredCluster {
   name: string;
   /** @default unknown */
   id?: number;
-  /** Of the last successful `up`, or of the last attempt if none has succeeded. @default unknown */
+  /** Versions of the last successful `up`, or of the last attempt if none has succeeded. @default unknown */
   release?: Deployed["release"];
   /** In the order of the stack file; unfinished ones are last. */
   nodes: StoredNode[];
@@ -36,7 +36,8 @@ export interface StoredCluster {
 export function storedCluster(deployed: Deployed): StoredCluster | undefined {
   const [name] = deployed.clusterNames;
   if (name === undefined) return undefined;
-  // The outputs describe the stack's own cluster, if its program creates further ones.
+  // If the program creates several clusters, only keep the nodes in the stack's outputs, which describe its own
+  // cluster.
   const nodes = storedNodes(deployed).filter(({ isUnfinished }) => !isUnfinished || deployed.clusterNames.length === 1);
   const [first] = nodes;
   const started = clusterResources(deployed, types.talosCluster).at(-1)?.outputs.release as Deployed["release"];

@@ -30,7 +30,7 @@ export function signOfCluster(
     const vms = unstored.flatMap(({ name, vm }) => (vm ? { name, vmId: vm.vmId } : []));
     if (!inventory || vms.length === 0) return undefined;
     const listed = await inventory();
-    // A resemblance suffices, because a sign only prevents new secrets.
+    // A VM that only resembles the node is enough, because the only effect is that no new cluster secrets are created.
     const resembles = ({ isVm, name, tags }: ListedGuest, node: string) =>
       isVm && ((name ?? node) === node || tags.includes(cluster));
     const found = vms.find((vm) => listed.guests.some((guest) => isSameVm(guest, vm) && resembles(guest, vm.name)));

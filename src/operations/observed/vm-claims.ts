@@ -1,4 +1,7 @@
-/** Lists the VMs that a stack expects in Proxmox VE, with what identifies them. Pure functions. */
+/**
+ * Lists the VMs that a stack expects in Proxmox VE. Each gets a "claim": its name, its VM ID, and the evidence that can
+ * prove that the VM at this ID is ours, such as the identity stored in Pulumi's state (`record`). Pure functions.
+ */
 import type { ClusterConfig } from "../../config/index.ts";
 import { macAddress } from "../../model/addressing.ts";
 import { settingsIn } from "../../model/api-settings.ts";
@@ -30,20 +33,23 @@ export interface StackClaim extends VmClaim {
   urns: string[];
   /** Whether the VM itself is among them. */
   isStored: boolean;
-  /** @default it is a template, or its node has left the stack file */
+  /** The planned VM; absent for a template, and for a node that was removed from the stack file. */
   wanted?: WantedVm;
 }
 
 type RuleSettings = { list?: string; vmId?: number };
 
-/** A resource in the state, or in a step of the engine. */
+/** A resource in Pulumi's state, or in one of its steps. */
 interface Resource {
   urn: string;
   type: string;
   outputs: Record<string, unknown>;
 }
 
-/** Works for a stack file that cannot be planned yet. @param pool of the site. @default none */
+/**
+ * Returns the VMs that a stack file defines, even if it cannot be fully planned yet.
+ * @param pool the site's Proxmox VE resource pool. @default none
+ */
 export function wantedVms(
   config: ClusterConfig | undefined,
   stack: string,
@@ -73,7 +79,10 @@ function isTemplate(urn: string): boolean {
   return chainOf(urn).includes(types.downstreamClusters);
 }
 
-/** Returns the claim of a node or a template at an ID. @param plannedMac @default the stack file is not known */
+/**
+ * Returns the claim of a node or a template at an ID.
+ * @param plannedMac the node's MAC address in the stack file, if known
+ */
 export function claimOf(
   deployed: Deployed | undefined,
   vm: { name: string; vmId: number; host?: string },
@@ -84,7 +93,7 @@ export function claimOf(
   const record = deployed?.vmRecords?.vms[name];
   const [, template] = node || plannedMac ? [] : (/.-template-(v\d.*)/.exec(name) ?? []);
   if (template) return { name, vmId, host, record, template, ownerTags: ownerTagsOf(deployed) };
-  // Before suffixes were recorded, all VM IDs were derived from them.
+  // Older states lack the node's number in its cluster (`suffix`). Their VM IDs are always cluster ID × 1000 + suffix.
   const { clusterId, suffix } = node?.number ?? { clusterId: Math.floor(vmId / 1000), suffix: vmId % 1000 };
   const macAddresses = [plannedMac?.toLowerCase(), record?.macAddress, macAddress(clusterId, suffix)];
   return {
@@ -128,12 +137,13 @@ export function nodeClaims(deployed: Deployed, planned: readonly PlannedNode[]):
 /** Returns a claim for each ID that resources in the state act on, and for each one that a new VM would get. */
 export function stackClaims(deployed: Deployed, wanted: readonly WantedVm[]): StackClaim[] {
   const hanging = (deployed.resources?.() ?? []).flatMap((each) => {
-    // A command resource changes the rules of a VM that also has an administrator's.
+    // If a VM also has an administrator's firewall rules, a command resource manages ours, and its settings have the
+    // ID.
     const rules = chainOf(each.urn).includes(types.talosCluster) ? settingsIn<RuleSettings>(each.outputs) : undefined;
     const vmId = rules?.vmId ?? vmIdIn(each);
     return vmId === undefined ? [] : { ...each, name: rules?.list ?? each.name, vmId };
   });
-  // A refresh that runs the program removes all resources of a lost node.
+  // Also use the stack's outputs, because a refresh that runs the program removes all resources of a lost node.
   const listed = (deployed.outputs?.().nodes ?? []) as { name: string }[];
   const claim = (name: string, vmId: number, resources: typeof hanging): StackClaim => {
     const own = wanted.find((each) => each.name === name);
@@ -144,7 +154,7 @@ export function stackClaims(deployed: Deployed, wanted: readonly WantedVm[]): St
     return {
       ...claimOf(deployed, { name, vmId, host: places.find(Boolean) ?? (isNew ? undefined : former) }, own?.macAddress),
       ...{ urns: resources.map(({ urn }) => urn), isStored: vm !== undefined, wanted: own, plannedId: own?.vmId },
-      // The record of a removed node stays until the next `up`.
+      // A new node must not inherit the record of a removed node with its name, which stays until the next `up`.
       ...(isNew && { isNew, record: undefined }),
     };
   };

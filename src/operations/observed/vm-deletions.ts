@@ -1,6 +1,6 @@
 /**
- * Observes whether Proxmox VE would delete a VM, and what that would take with it. The plan, the hooks and the commands
- * all ask this class.
+ * Checks whether Proxmox VE would delete a VM, and which volumes would be deleted with it. The plan, Pulumi's hooks and
+ * the commands all use this class.
  */
 
 import { cliWithoutStack } from "../../config/command-name.ts";
@@ -38,7 +38,7 @@ import { ownDisksOf } from "./vm-records.ts";
 interface Deletion {
   cause: Cause;
   deployed: Deployed;
-  /** The VM in the state, which tells the provider how to delete it. @default Orrery deletes it itself */
+  /** The VM in Pulumi's state, which tells its provider how to delete it. @default Orrery deletes the VM itself */
   stored?: VmValues;
   /** Whether the run refreshes the state before the deletion. @default false */
   isRefreshed?: boolean;
@@ -75,7 +75,7 @@ export class VmDeletions {
     const guest = ownership.kind === "own" ? ownership.guest : undefined;
     const deletesUnreferenced = stored !== undefined && stored.deleteUnreferencedDisksOnDestroy !== false;
     const host = guest?.host ?? claim.host;
-    // The provider deletes an empty VM in the place of a missing one.
+    // Check a missing VM too: the provider deletes an empty VM in its place, which can take volumes with that ID along.
     const isMissing = ownership.kind === "lost" && !ownership.other;
     if (host === undefined || !(guest || (isMissing && deletesUnreferenced))) return [];
     if (guest && stored && !isRefreshed && (stored.nodeName ?? host) !== host) {

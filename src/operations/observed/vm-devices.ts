@@ -1,6 +1,7 @@
 /**
- * Finds disks and NICs that were added to a VM by hand. When the provider changes one disk, it detaches all that
- * are not in its inputs, and takes over one at the interface of a new disk. It does the same with NICs.
+ * Finds disks and NICs that were added to a VM by hand. When Pulumi's Proxmox VE provider changes one disk, it detaches
+ * all disks that are not in its inputs, and takes over any disk at the interface of a new one. It does the same with
+ * NICs.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`), disk/disk.go.
  */
 
@@ -19,7 +20,9 @@ export function observeConfig(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Pro
   return observe(() => api.call<VmConfig>("GET", `${pathOf(vm)}/config`));
 }
 
-/** Returns the disks that are neither ours nor wanted. @param own as in the VM's record */
+/**
+ * Returns the attached disks that are neither ours nor planned. @param own the disks that Pulumi's state notes as ours
+ */
 export function foreignDisks(config: VmConfig, own: readonly RecordedDisk[], wanted?: VmValues): AttachedDisk[] {
   return attachedDisks(config).filter(
     (disk) => !isOwnDisk(disk, own) && !disksOf(wanted).some((each) => describes(each, disk)),

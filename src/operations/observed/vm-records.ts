@@ -1,6 +1,7 @@
 /**
- * Computes the records that prove which VMs, disks and devices a stack owns. The state can already be wrong, so a VM
- * only gets a record once it is proven to be ours. Pure functions.
+ * Computes the VM records: entries in Pulumi's state that note the identity, disks and devices of each VM that a stack
+ * owns. The VM resources in the state can refer to the wrong VM, so a VM only gets a record once it is proven to be
+ * ours. Pure functions.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Deployed } from "../../model/facts.ts";
@@ -17,11 +18,11 @@ import type { StackClaim } from "./vm-claims.ts";
 /** A node's VM or a template according to the plan. */
 export interface PlannedVm {
   disks: readonly RecordedDisk[];
-  /** As its record lists them. @default none */
+  /** The planned devices, in the format of {@link VmRecord}. @default none */
   devices?: readonly string[];
   /** @default false */
   isImported?: boolean;
-  /** The host of a template. The provider replaces a template that is on another one. @default it migrates */
+  /** The host of a template, which Pulumi replaces if it is on another host. @default the VM can migrate */
   fixedHost?: string;
 }
 
@@ -48,7 +49,7 @@ export function recordsAtStart(
 ): VmRecords {
   const stored = deployed.vmRecords ?? noVmRecords;
   const vms: Record<string, VmRecord> = {};
-  // A node has two claims while its firewall is still at the ID of a lost VM.
+  // A node appears twice while its firewall resource still has the ID of a lost VM. Its real VM comes last and wins.
   for (const { claim, ownership } of owned.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const { name, record: before, isStored } = claim;
     const { disks: wanted = [], devices = [], isImported = false, fixedHost } = planned.get(name) ?? {};
@@ -62,7 +63,10 @@ export function recordsAtStart(
   return isDeepStrictEqual(vms, stored.vms) ? stored : { revision: stored.revision + 1, vms };
 }
 
-/** Removes the marks that a run has set at its start. It has recorded each VM that it did create. */
+/**
+ * Removes the `mayBeReplaced` flags that this run has set at its start, because it has since recorded every VM that it
+ * created. Flags from earlier runs stay.
+ */
 export function recordsAfterSuccess({ revision, vms }: VmRecords, stored: VmRecords | undefined): VmRecords {
   const unmarked = Object.entries(vms).map(([name, record]): [string, VmRecord] => [
     name,
@@ -89,7 +93,7 @@ function rankOf({ ownership }: OwnedVm): number {
   return Number(ownership.kind === "own");
 }
 
-/** The state has no undefined values. */
+/** Drops undefined fields, as Pulumi's state does, so that a record equals its stored copy. */
 function asStored(record: VmRecord): VmRecord {
   return JSON.parse(JSON.stringify(record));
 }

@@ -1,6 +1,6 @@
 /**
- * The list of all checks for settings that are not in effect, except those that add-ons declare in `remaining`. Every
- * command shows what a check returns, for own and downstream clusters.
+ * Lists the checks for settings that are deployed, but not in effect. Add-ons declare further checks in their field
+ * `remaining`. The checks run for a stack's own cluster and for its downstream clusters.
  */
 
 import { orrery } from "../../config/command-name.ts";
@@ -23,16 +23,19 @@ import { strandedFindings } from "./stranded-claims.ts";
 import { diskFindings } from "./volumes.ts";
 
 export interface RemainingOptions {
-  /** Has the records of the VMs. @default they are identified by their MAC addresses */
+  /** Pulumi's state, which identifies the nodes' VMs. @default VMs are identified by their MAC addresses */
   deployed?: Deployed;
-  /** Has the configurations that the nodes were given. @default these are not compared */
+  /** Pulumi's state, for the deployed machine configurations. @default configurations are not compared */
   state?: Deployed;
-  /** Returns the configuration that a node must have. Only called if its hash differs. @default the one in `state` */
+  /**
+   * Returns the configuration that a node must have. Only called if the running one has another hash than `state`.
+   * @default the configuration is read from `state`
+   */
   configurationOf?: (node: string) => Promise<string | undefined>;
-  /** `sol/media` for a downstream cluster. */
+  /** Name of the cluster in commands: `luna`, or `sol/media` for a downstream cluster. */
   stack: string;
   cluster: RunningCluster;
-  /** @default VMs and install disks are not checked */
+  /** The nodes' settings from the stack file. @default VMs and install disks are not checked */
   planned?: readonly PlannedNode[];
   /** @default pending changes of VMs are not reported */
   vms?: VmControl;
@@ -69,7 +72,7 @@ export const clusterChecks: readonly ((cluster: ClusterView, options: RemainingO
 /** Checks of the VMs on their hosts, which also run while the cluster does not answer. */
 export const hostChecks: readonly ((options: RemainingOptions) => Promise<Finding[]>)[] = [vmFindings];
 
-/** Returns whether a step of the program has its own warning about an entry. */
+/** Returns whether the Pulumi program already warns about this kind of pending setting during an `up`. */
 export function isWarnedByProgram({ kind, addon }: Remaining): boolean {
   return kind === "vm" || kind === "host-name" || (kind === "disk-name" && addon !== undefined);
 }

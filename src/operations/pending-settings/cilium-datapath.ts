@@ -1,6 +1,6 @@
 /**
- * Lists the nodes that are left after a change of Cilium's datapath mode. Each pod keeps the veth or netkit device that it
- * started with, and Talos reports the kind of the device's host end.
+ * Finds the nodes whose pods must be recreated after a change of Cilium's datapath mode. Each pod keeps the veth or
+ * netkit device that it started with, and Talos reports the kind of the device's host end.
  * Source: github.com/cilium/cilium: pkg/datapath/connector (`HostInterfacePrefix`), and the chart's cilium-configmap.yaml.
  */
 import type { WorkloadObject } from "../clients/objects.ts";
@@ -9,7 +9,7 @@ import type { Finding } from "./finding.ts";
 
 export const datapathGuide = "docs/enable-add-ons.md#change-ciliums-datapath-mode";
 
-/** Excludes `lxc_health`, which the agent recreates when it starts. */
+/** Matches the host end of a pod's network device, but not `lxc_health`, which Cilium recreates when it starts. */
 const podLink = /^lxc[0-9a-f]+$/;
 
 /**

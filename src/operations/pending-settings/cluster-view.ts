@@ -1,4 +1,7 @@
-/** Access of a check to a running cluster. Checks only read, and throw if the cluster does not answer. */
+/**
+ * The data that a check for settings that are not in effect can read from a running cluster. Checks change nothing, and
+ * throw if the cluster does not answer.
+ */
 import { cli, downstreamCli } from "../../config/command-name.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -31,7 +34,7 @@ export interface NodeView {
   node: GateNode;
   object: NodeObject;
   configuration: string;
-  /** @default the node has no stack file, or belongs to a downstream cluster */
+  /** The node's settings from the stack file. Absent without a stack file, and for nodes of downstream clusters. */
   plan?: PlannedNode;
   talosctl: Talosctl;
 }
@@ -42,8 +45,8 @@ export interface AddonView {
   name: string;
   namespace: string;
   /**
-   * Its chart values, which Argo CD, Flux or Sveltos can still have to apply. Only set at the end of `up`, because
-   * edits that are not deployed do not count.
+   * The add-on's Helm values, which Argo CD, Flux or Sveltos may not have applied yet. Only set at the end of `up`,
+   * because at other times the stack file can have edits that are not deployed.
    */
   values?: Record<string, unknown>;
 }

@@ -1,6 +1,7 @@
 /**
- * Finds the kernel's disk names in the configuration of a node, and a stable selector for each. Talos finds its system
- * disk and its partitions by their labels, so a swap of names moves none of them.
+ * Reports disks that a node's configuration selects by kernel name (`/dev/sda`), which can change at a reboot, and
+ * suggests a stable selector for each. Talos finds its existing system disk and partitions by their labels, so a swap
+ * of names moves none of them.
  */
 import { leavesOf } from "../../config/leaf-values.ts";
 import { canTakeName, kernelNamesIn, namesCanChange } from "../../model/disk-names.ts";
@@ -17,7 +18,7 @@ interface Machine {
   name: string;
   /** Whether the stack file selects its system disk. */
   hasInstallDisk: boolean;
-  /** Path of that disk. */
+  /** Path of the disk on which Talos is installed. */
   system: string;
   disks: readonly Disk[];
   volumes: readonly Volume[];
@@ -64,7 +65,7 @@ export function diskNameFindings(machine: Machine, configuration: string): Findi
   );
   return findings;
 
-  /** Only the user can tell whether the name still belongs to the right disk. */
+  /** Suggests a selector for the disk that has this name now. Only the user can tell whether it is the right disk. */
   function ofName(setting: string, path: string, select: (disk: Disk, all: readonly Disk[]) => string | undefined) {
     const disk = diskAt(path);
     const selector = disk && select(disk, disks);
@@ -77,7 +78,7 @@ export function diskNameFindings(machine: Machine, configuration: string): Findi
   }
 }
 
-/** Returns the names in the other settings, which Talos looks up at each boot. */
+/** Returns the kernel names in settings other than volumes and the install disk. Talos resolves these at each boot. */
 export function namedDisksIn(documents: readonly Plain[]): { setting: string; path: string }[] {
   return documents.flatMap((document) => {
     const { kind, name } = document;

@@ -1,6 +1,6 @@
 /**
- * Runs the checks for settings that are not in effect. They compare a cluster with what it has accepted, so they need no
- * record, and do not report edits that are not deployed yet.
+ * Runs the checks for settings that are deployed, but not in effect, such as a volume size that needs a reboot. They
+ * compare a cluster with the configuration that it has received, so edits that are not deployed yet are not reported.
  */
 
 import { messageOf } from "../../model/message.ts";

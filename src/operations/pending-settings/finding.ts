@@ -1,4 +1,4 @@
-/** The results of the checks in checks.ts, and their text. */
+/** Types and messages for settings that are deployed, but not in effect yet. The checks in checks.ts find them. */
 
 import { joinTruncated } from "../../model/truncate-list.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
@@ -29,9 +29,9 @@ type KnownKind =
 
 /** A setting that is deployed, but not in effect. `--json` prints it. */
 export interface Remaining {
-  /** Empty if it is about other objects. */
+  /** Names of the affected nodes; empty if the entry is about `subjects`. */
   nodes: string[];
-  /** The other objects: `PVC shop/data`. @default it is about nodes */
+  /** Affected objects other than nodes, such as `PVC shop/data`. @default only nodes are affected */
   subjects?: string[];
   /** A custom add-on can have its own kinds. */
   kind: KnownKind | (string & {});
@@ -40,21 +40,21 @@ export interface Remaining {
   next: string;
   /** Add-on whose check has found it. @default none */
   addon?: string;
-  /** Name of a downstream cluster. @default the cluster of the stack */
+  /** Name of the affected downstream cluster. @default the stack's own cluster is affected */
   cluster?: string;
 }
 
-/** A setting that is not in effect on one node or object. Findings with the same reason and step are listed together. */
+/** A setting that is not in effect on one node or object. Findings with the same `reason` and `next` are grouped. */
 export interface Finding extends Pick<Remaining, "kind" | "reason" | "addon"> {
-  /** @default it is about `subject` */
+  /** Name of the affected node. @default the finding is about `subject` */
   node?: string;
-  /** Another object, as people know it: `PVC shop/data`. */
+  /** Affected object, if it is not a node: `PVC shop/data`. */
   subject?: string;
-  /** Name of that object in commands. @default the node or the subject */
+  /** Name that is passed to `next`, for use in a command. @default `node` or `subject` */
   name?: string;
-  /** Returns the step for all nodes or objects that are listed together. */
+  /** Returns the action that the user must take, for all nodes or objects of a group. */
   next: (names: readonly string[]) => string;
-  /** A change that cannot lose anything, and that `up` makes instead of listing the step. @default none */
+  /** Puts the setting into effect without risk to data. `up` runs it instead of showing `next`. @default none */
   repair?: (kubectl: Kubectl) => Promise<unknown>;
 }
 

@@ -9,7 +9,7 @@ import type { AddonView, ClusterView } from "./cluster-view.ts";
 import type { Finding } from "./finding.ts";
 
 export interface AddonWithObjects extends AddonView {
-  /** Objects that are applied next to its chart. @default none */
+  /** Objects that the add-on applies in addition to its Helm chart. @default none */
   objects?: readonly ObjectName[];
 }
 
@@ -34,7 +34,7 @@ export async function idleAddonFindings(
   return idle.flatMap(({ addon, sets }): Finding | [] => {
     const problems = sets.map(({ spec }) => placementProblem(spec?.template?.spec ?? {}, nodes));
     const [problem] = problems;
-    // The controller also counts no node while the right one is down, and before it has seen a new one.
+    // Report nothing if a node does match: the DaemonSet's count is also 0 while that node is down or new.
     if (!problem || problems.includes(undefined)) return [];
     return {
       kind: "placement",

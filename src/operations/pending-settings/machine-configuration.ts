@@ -1,6 +1,7 @@
 /**
- * Compares the machine configuration that a node runs with the one in the state. The provider never reads it back, so no
- * `up` notices a VM that was rolled back to a snapshot. The difference can be deliberate, so it is only reported.
+ * Compares the machine configuration that a node runs with the one in Pulumi's state. Pulumi's Talos provider never
+ * reads it back, so no `up` notices a VM that was rolled back to a snapshot. The difference can be deliberate, so it is
+ * only reported.
  */
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../model/facts.ts";
@@ -16,7 +17,10 @@ import type { Finding } from "./finding.ts";
 
 const shownPaths = 5;
 
-/** @param configurationOf returns the text that a node must have. @default the one in the state */
+/**
+ * Returns a finding if a node runs another configuration than the deployed one.
+ * @param configurationOf returns the configuration that a node must have. @default it is read from the state
+ */
 export async function configurationFindings(
   stack: string,
   { node: { name }, configuration }: Pick<NodeView, "node" | "configuration">,
@@ -25,13 +29,15 @@ export async function configurationFindings(
 ): Promise<Finding[]> {
   const hash = state.nodes.get(name)?.configurationHash;
   if (hash === undefined || hash === sha256(configuration)) return [];
-  // An unfinished upgrade or rotation and another version of Kubernetes have their own reports, with other steps.
+  // Skip the node if its Kubernetes version differs, or if a rotation of credentials is unfinished. Other reports cover
+  // these cases, with different advice.
   if (storedSystem(state, name)?.kubernetes !== versionsIn(configuration).kubernetes) return [];
   if (state.resources?.().some(({ type }) => type === types.rotation)) return [];
   const finding = { node: name, kind: "machine-configuration" } as const;
   const wanted = await configurationOf(name);
   if (!wanted) {
-    // The hashes can differ although only the formatting does, and a rotation cannot update the hash without the text.
+    // Without the deployed text, a different hash is no proof: the formatting can differ, and a rotation of credentials
+    // cannot update the hash without that text.
     const reason = "the machine configuration may differ from the deployed one, of which the state only has a hash";
     return [{ ...finding, reason, next: () => `run \`${orrery(`up ${stack}`)}\`, which compares them` }];
   }

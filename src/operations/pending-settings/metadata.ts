@@ -24,13 +24,13 @@ import type { Finding } from "./finding.ts";
 const parts = ["taints", "labels"] as const;
 const none = { taints: [], labels: [] };
 
-/** Talos fails until the kubelet has registered the node, and waits up to 90 seconds before it tries again. */
+/** Time that Talos gets to label a new node. It fails until the node is registered, and retries within 90 seconds. */
 const firstUpdateMs = 120_000;
 
 export function metadataFindings(stack: string, object: NodeObject, configuration: string): Finding[] {
   const main = mainDocumentOf(configuration);
   const node = object.metadata.name;
-  // Orrery does not set the taints and labels of downstream machines after they have registered.
+  // `up` does not update the taints and labels of a registered downstream node, so the user must restore them all.
   if (isDownstream(stack)) return findingsByHand(stack, object, main, metadataIn(main));
   const { added, removed } = changeOf(object, metadataIn(main));
   const next = (): string => `run \`${orrery(`up ${stack} --refresh`)}\``;
@@ -58,11 +58,12 @@ function findingsByHand(stack: string, object: NodeObject, main: unknown, more: 
     const next = byHand(kind.slice(0, -1), added[kind].map(shellWord));
     return text ? { node, kind, reason: `the node lacks ${text}`, next } : [];
   });
-  // Kubernetes rejects a worker's whole update if it changes taints, which also explains the missing labels.
+  // Only report the taints: Kubernetes rejects a worker's whole update if it changes taints, so they are also the cause
+  // of the missing labels.
   if (added.taints.some((taint) => !more.taints.includes(taint)) && settingAt(main, "machine.type") === "worker")
     return found.slice(0, 1);
   if (awaitsTalos(object, labels, added)) return [];
-  // The values of annotations can be secret.
+  // Only the keys are shown, because the values of annotations can be secret.
   const keys = entriesAt(main, "machine.nodeAnnotations").flatMap(([key, value]) =>
     annotations[key] === String(value) ? [] : key,
   );

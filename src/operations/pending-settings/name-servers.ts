@@ -1,5 +1,5 @@
 /**
- * Finds pods of CoreDNS that forward to the previous DNS servers. A pod gets those of its node when it starts.
+ * Finds CoreDNS pods that still forward to the previous DNS servers. A pod copies its node's servers when it starts.
  * Source: github.com/kubernetes/kubernetes, v1.36.3: pkg/kubelet/network/dns/dns.go; github.com/siderolabs/talos, v1.14.1:
  * internal/app/machined/pkg/controllers/network (resolver_spec.go, etcfile.go).
  */
@@ -21,7 +21,7 @@ export async function nameServerFindings(
         spec?.dnsPolicy === "Default" && spec.nodeName === node.name && !metadata.deletionTimestamp,
     )
     .flatMap(({ status }) => status?.containerStatuses?.[0]?.state?.running?.startedAt ?? []);
-  // The address of Talos' own cache does not change.
+  // If CoreDNS forwards to Talos' DNS cache, it needs no restart, because the cache's address never changes.
   const usesCache = settingAt(mainDocumentOf(configuration), "machine.features.hostDNS.forwardKubeDNSToHost") === true;
   if (starts.length === 0 || usesCache) return [];
   const { stdout } = await talosctl.call(node, ["get", "resolvers", "-o", "json"], { timeoutSeconds: 10 });

@@ -1,6 +1,7 @@
 /**
- * Lists the steps that are left after `allowNetworkPluginChange`. Applying a configuration leaves the objects of Talos' Flannel and
- * kube-proxy in place, a pod keeps the network that it has started with, and a node only gets pod ranges when it registers.
+ * Reports the manual steps that are left after a change of the network plugin (CNI). Applying a configuration leaves
+ * Talos' Flannel and kube-proxy in place, a pod keeps the network that it has started with, and a node only gets pod
+ * ranges when it registers.
  * Source: github.com/siderolabs/talos, ad8823176: internal/app/machined/pkg/controllers/k8s (manifest_apply.go, internal/k8stemplates);
  * github.com/kubernetes/kubernetes, pkg/controller/nodeipam/ipam/range_allocator.go (`AllocateOrOccupyCIDR`).
  */
@@ -16,8 +17,9 @@ import type { Finding } from "./finding.ts";
 const plugins = /^(cilium|kube-flannel(-ds)?|calico-node|canal|weave-net|kube-ovn-cni|antrea-agent)$/;
 
 /**
- * Finds what is left of a previous network plugin.
- * Without the setting, only Talos' Flannel counts as left over, because other plugins can be chained on purpose.
+ * Finds the DaemonSet of a previous network plugin, and the nodes with pods that still use its network.
+ * @param isAllowed whether `allowNetworkPluginChange` is set. If not, only Talos' Flannel counts as left over, because
+ * other plugins can be chained on purpose
  */
 export async function networkPluginFindings(view: ClusterView, isAllowed = false): Promise<Finding[]> {
   const { stack, kubectl, list, nodes } = view;
@@ -39,7 +41,7 @@ export async function networkPluginFindings(view: ClusterView, isAllowed = false
           : "uninstall it, and remove its file from /etc/cni/net.d: docs/enable-add-ons.md#change-the-network-plugin",
     }),
   );
-  // A new cluster has pods from before its plugin too, but they have started afterwards.
+  // Compare start times, not creation times: a new cluster creates pods before its plugin, but starts them after.
   const old = (await list<PodObject>("pods")).filter(
     ({ spec, status }) =>
       !spec.hostNetwork &&
@@ -88,7 +90,7 @@ export function podRangeFindings({ node, object, configuration }: NodeView): Fin
   const families = object.spec?.podCIDRs?.map(familyOf) ?? [];
   const subnets = listAt<string>(mainDocumentOf(configuration), "cluster.network.podSubnets");
   const missing = subnets.find((subnet) => !families.includes(familyOf(subnet)));
-  // A plugin can assign addresses without the ranges of nodes.
+  // A node without any pod range is not reported, because a plugin can assign addresses without these ranges.
   if (families.length === 0 || missing === undefined) return [];
   return [
     {

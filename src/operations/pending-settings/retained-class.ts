@@ -3,8 +3,9 @@ import type { Kubectl } from "../clients/kubectl.ts";
 import { createMissing } from "../clients/write-objects.ts";
 
 /**
- * Replaces a storage class, because its reclaim policy is immutable. It keeps the marks of Argo CD or Helm, whose upgrade
- * then has nothing immutable to change. If the run ends between the two requests, that upgrade creates the class.
+ * Recreates a StorageClass with the reclaim policy `Retain`, because that field is immutable. The labels and
+ * annotations are kept, so Argo CD or Helm still owns the class, and its next upgrade has no immutable field to change.
+ * If the run ends between the deletion and the creation, that upgrade creates the class.
  */
 export async function recreateWithRetain(live: Pick<KubernetesObject, "metadata">, kubectl: Kubectl): Promise<void> {
   const { name, labels, annotations } = live.metadata;

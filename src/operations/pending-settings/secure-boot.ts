@@ -1,4 +1,4 @@
-/** Finds bare metal with a signed system whose firmware does not check the signature. */
+/** Reports a bare-metal node that has a Secure Boot image, but whose firmware does not enforce Secure Boot. */
 import { bootsSecurely } from "../observed/running-image.ts";
 import type { NodeView } from "./cluster-view.ts";
 import type { Finding } from "./finding.ts";

@@ -13,7 +13,8 @@ export async function strandedFindings({ list, nodes: ready }: ClusterView): Pro
     const affinity = volume.status?.phase === "Bound" && volume.spec.nodeAffinity?.required;
     return affinity && !ready.some((node) => canUse(labeled(node), affinity)) ? { volume, affinity } : [];
   });
-  // Nodes that are not ready have their own report, and so have volumes that were lost with their node.
+  // Compare with all nodes now, because nodes that are not ready are reported elsewhere. So are volumes that were lost
+  // with their node.
   const nodes = suspects.length > 0 ? (await list<NodeObject>("nodes")).map(labeled) : [];
   return suspects
     .filter(({ volume, affinity }) => !isPinned(volume, nodes) && !nodes.some((node) => canUse(node, affinity)))

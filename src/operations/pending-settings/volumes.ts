@@ -17,7 +17,7 @@ import { readOtherFailures } from "../observed/storage/volume-mounts.ts";
 import { diskNameFindings, namedDisksIn } from "./disk-names.ts";
 import type { Finding } from "./finding.ts";
 
-/** Smaller differences come from the partition table and the alignment. */
+/** Size difference in bytes that is ignored, because the partition table and the alignment can cause it. */
 const slack = 128 * 2 ** 20;
 
 const manual = "docs/volumes.md#move-or-shrink-a-volume";
@@ -35,7 +35,7 @@ export async function diskFindings(
   talosctl: Pick<Talosctl, "volumes" | "disks" | "call">,
 ): Promise<Finding[]> {
   const all = await talosctl.volumes(node);
-  // A container has no disks of its own.
+  // Without a META partition, Talos runs in a container and has no disks to check.
   const system = all.find(({ label, index }) => label === "META" && index)?.disk;
   if (system === undefined) return [];
   const wanted = [...wantedVolumesIn(documentsOf(configuration)).values()];
@@ -66,7 +66,7 @@ export async function diskFindings(
   return [...installFindings(stack, node.name, configuration, installed), ...ofNames, ...ofVolumes, ...failed];
 }
 
-/** A node is ready although its raw or swap volume has failed. */
+/** Reports raw and swap volumes that have failed. The node is still ready then, so the failure is easy to miss. */
 async function failureFindings(
   node: NodeAddress,
   wanted: readonly WantedVolume[],
@@ -129,7 +129,10 @@ function sizeDifference(
   return undefined;
 }
 
-/** Talos 1.11 reports no offsets. Only a table without deleted entries then tells where the free space is. */
+/**
+ * Returns the free bytes directly after a partition. Talos 1.11 reports no offsets, so the result is then 0 unless this
+ * is the last partition and the partition numbers have no gaps.
+ */
 function spaceBehind({ offset, size, index }: Volume, onDisk: readonly Volume[], diskSize: number): number {
   const partitions = onDisk.filter((each) => each.index);
   if (!offset)

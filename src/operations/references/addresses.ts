@@ -1,6 +1,6 @@
 /**
- * Services depend on the pools from which Cilium assigns their addresses. Cilium takes an address away as soon as no pool
- * has it. The Service then gets another one, or none if it has requested that address. Pure functions.
+ * Detects the Services that lose their address when an IP pool of Cilium changes. Cilium takes an address away as soon
+ * as no pool has it. The Service then gets another one, or none if it has requested that address. Pure functions.
  * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go (`handlePoolModified`, `findRangeOfIP`,
  * `stripOrImportIngresses`, `isResponsibleForSVC`).
  */
@@ -20,7 +20,7 @@ interface PoolSpec {
   disabled?: boolean;
 }
 
-/** Annotation of a Service, with addresses that commas separate. The Service gets no others. */
+/** Annotation with which a Service requests addresses, separated by commas. It then gets no others. */
 export const addressAnnotation = "lbipam.cilium.io/ips";
 
 export const poolRule: Rule = {
@@ -34,7 +34,7 @@ export const poolRule: Rule = {
       specOf(after).serviceSelector ?? specOf(before).serviceSelector,
     ) || rangesOf(before).some((old) => !rangesOf(after).some((range) => contains(range, old))),
   lossOf(service, pool, { providers }) {
-    // A disabled pool keeps the addresses that it has assigned, but does not accept those of another.
+    // A disabled pool keeps the addresses that it has assigned, but can't take over addresses from another pool.
     const open = providers.filter((each) => !specOf(each).disabled || each.metadata.name === pool.metadata.name);
     const lost = addressesOf(service).filter(
       (address) => offers(pool, service, address) && !open.some((each) => offers(each, service, address)),
@@ -66,7 +66,7 @@ function addressesOf(service: KubernetesObject): string[] {
   return requested.length > 0 ? requested : ingress.flatMap(({ ip = "" }) => (isIP(ip) ? ip : []));
 }
 
-/** Cilium's selectors also see the name and the namespace of a Service as labels. */
+/** Returns whether a Cilium selector matches a Service. Cilium also treats its name and namespace as labels. */
 export function selectsService(selector: Selector, { metadata }: KubernetesObject): boolean {
   return selects(selector, {
     ...metadata.labels,
@@ -90,7 +90,7 @@ function rangesOf(pool: KubernetesObject): Range[] {
   });
 }
 
-/** The API server accepts blocks that Cilium cannot read. They have no addresses. */
+/** Returns undefined for an invalid block, which the API server accepts, but from which Cilium assigns no address. */
 function parsed(text: string): Range | undefined {
   try {
     return parseRange(text);

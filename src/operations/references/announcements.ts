@@ -1,5 +1,6 @@
 /**
- * Services depend on the objects that make Cilium announce their addresses, with ARP or with BGP. Pure functions.
+ * Detects the Services whose addresses Cilium would no longer announce, with ARP or BGP, after a change. Pure
+ * functions.
  * Source: github.com/cilium/cilium, v1.20.5: pkg/l2announcer/l2announcer.go (`upsertSvc`),
  * pkg/bgp/manager/reconciler/service.go.
  */
@@ -11,9 +12,9 @@ import { isLoadBalancer, selectsService } from "./addresses.ts";
 import type { Rule } from "./rule.ts";
 
 interface Method {
-  /** Part of Cilium's values, without which its objects have no effect. */
+  /** Key in Cilium's Helm values that enables this method of announcing. */
   feature: string;
-  /** The only `loadBalancerClass` that it accepts. */
+  /** The only `loadBalancerClass` that this method accepts. */
   className: string;
   selectorsIn: (spec: unknown) => Selector[];
 }
@@ -62,13 +63,17 @@ function ruleFor(kind: string, { feature, selectorsIn }: Method): Rule {
       if (!isLoadBalancer(service) || ingress.length === 0 || !serves(provider)) return undefined;
       const left = providers.filter(serves);
       if (left.some((each) => each.kind === kind)) return undefined;
-      // The other method reaches other clients: those in the address's own subnet need ARP, and the rest need a route.
+      // If only the other method (ARP or BGP) is left, report a partial loss: clients in the address's own subnet need
+      // ARP, and all others need a route.
       return { detail: ingress.flatMap(({ ip }) => ip ?? []).join(", "), isPartial: left.length > 0 };
     },
   };
 }
 
-/** Returns the labels of `l2NodeSelector`. Orrery's own expressions follow the nodes, so they always select one. */
+/**
+ * Returns the node labels that a policy requires, from the setting `l2NodeSelector`. `matchExpressions` are ignored,
+ * because Orrery derives them from the current nodes, so they always select a node.
+ */
 function nodeLabelsOf({ spec }: KubernetesObject): Record<string, string> {
   return Object(valueAt(spec, ["nodeSelector", "matchLabels"]) ?? {});
 }

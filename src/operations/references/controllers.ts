@@ -1,10 +1,13 @@
-/** Custom resources depend on the controller that an add-on runs for their API group. Pure functions. */
+/** Detects the custom resources that stop working when an add-on's controller is removed. Pure functions. */
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { gatewayGroup } from "./routes.ts";
 import type { Rule } from "./rule.ts";
 
-/** Returns a provider that stands for a controller. No cluster has such an object. */
+/**
+ * Returns a made-up object that represents the controller of an API group, so that {@link controllerRule} can treat it
+ * like the real objects of an add-on.
+ */
 export function controllerOf(group: string, kinds: readonly string[]): KubernetesObject {
   return { apiVersion: "v1", kind: "Controller", metadata: { name: group }, kinds };
 }

@@ -9,7 +9,7 @@ import { idOfObject } from "../observed/gitops-objects.ts";
 import { addressAnnotation, addressesIn } from "./addresses.ts";
 import { gatewayGroup } from "./routes.ts";
 
-/** Objects by their ID. */
+/** The objects that the add-ons will have after this run, by {@link idOfObject}. */
 type Planned = ReadonlyMap<string, KubernetesObject>;
 
 /** Returns the ID of the Gateway for which a controller has created an object; empty if there is none. */
@@ -31,7 +31,7 @@ export function withPlannedRequest(service: KubernetesObject, planned: Planned):
   return { ...service, metadata: { ...service.metadata, labels, annotations }, spec };
 }
 
-/** Returns the annotations with which the Service of a Gateway requests addresses: from that, or from its EnvoyProxy. */
+/** Returns the annotations with which a Gateway's Service requests addresses, from the Gateway or its EnvoyProxy. */
 export function serviceAnnotationsOf(gateway: KubernetesObject, planned: Planned): Record<string, string> {
   const { annotations: ofGateway, parametersRef } = Object(valueAt(gateway.spec, ["infrastructure"]));
   const metadata = { name: parametersRef?.name, namespace: gateway.metadata.namespace };
@@ -42,7 +42,10 @@ export function serviceAnnotationsOf(gateway: KubernetesObject, planned: Planned
   return { ...annotations, [addressAnnotation]: addressesInSpec(gateway).join() };
 }
 
-/** Cilium requests all of `spec.addresses`, and Istio the first. Envoy Gateway makes them external IPs. */
+/**
+ * Returns the entries of `spec.addresses` that a Gateway's Service requests from the load balancer: all with Cilium,
+ * the first with Istio, and none with Envoy Gateway, which makes them external IPs.
+ */
 function addressesInSpec({ spec }: KubernetesObject): string[] {
   const { gatewayClassName, addresses = [] } = Object(spec);
   const all = (addresses as { value: string }[]).map(({ value }) => value);

@@ -10,7 +10,10 @@ import type { KubernetesObject } from "../../model/facts.ts";
 import { gatewayGroup } from "./routes.ts";
 import type { Rule } from "./rule.ts";
 
-/** Returns the names that an object refers to, with `<namespace>/` if they have one. Other values are ignored. */
+/**
+ * Returns the names that an object (the "user") refers to, with `<namespace>/` if namespaced. Callers ignore entries
+ * that are not names.
+ */
 type Names = (user: KubernetesObject) => unknown[];
 
 export const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class";
@@ -63,7 +66,7 @@ export const namedRules: Record<string, Rule> = {
   PriorityClass: byName("scheduling.k8s.io", "class", workloads, (user) => at(podOf(user), "spec.priorityClassName")),
   RuntimeClass: byName("node.k8s.io", "runtime", workloads, (user) => at(podOf(user), "spec.runtimeClassName")),
   SecretStore: byName("external-secrets.io", "store", secrets, (user) => local(user, storesOf(user, "SecretStore"))),
-  // A bound claim keeps its volume without the class. These objects need it for their next volume.
+  // A bound PVC keeps its volume without the class, so only objects that will still request a volume count.
   StorageClass: byName(
     "storage.k8s.io",
     "class",
@@ -109,7 +112,9 @@ function local({ metadata }: KubernetesObject, names: unknown[]): string[] {
   return names.map((name) => `${metadata.namespace}/${name}`);
 }
 
-/** Returns a pod, or the template of a workload's pods. A pod that has ended needs nothing, nor does an old revision. */
+/**
+ * Returns a pod, or a workload's pod template; undefined for an ended pod or an empty ReplicaSet, which need nothing.
+ */
 function podOf(user: KubernetesObject): unknown {
   if (user.kind === "ReplicaSet" && valueAt(user.spec, ["replicas"]) === 0) return undefined;
   if (user.kind !== "Pod") return at(user, "spec.template", "spec.jobTemplate.spec.template")[0];
@@ -124,7 +129,10 @@ function legacyNameOf({ metadata }: KubernetesObject): string {
   return metadata.annotations?.[legacyClassAnnotation] ?? metadata.name;
 }
 
-/** cert-manager creates the Certificates of an Ingress, a Gateway or a ListenerSet that has one of these annotations. */
+/**
+ * Returns the names of the issuers of the kind `wanted` that an object uses: in `issuerRef`, or in the annotations from
+ * which cert-manager creates the Certificates of an Ingress, a Gateway or a ListenerSet.
+ */
 function issuersOf({ metadata: { annotations = {} }, spec }: KubernetesObject, wanted: string): unknown[] {
   const annotated = (key: string): string | undefined => annotations[`cert-manager.io/${key}`];
   const references = [
@@ -147,7 +155,7 @@ function storesOf(user: KubernetesObject, wanted: string): unknown[] {
     .map(({ name }) => name);
 }
 
-/** Multus accepts `<namespace>/<name>@<interface>` with commas, or a list in JSON. */
+/** Returns the Multus networks of a pod. Their annotation is JSON, or `<namespace>/<name>@<interface>` with commas. */
 function networksOf(user: KubernetesObject): string[] {
   const text = String(valueAt(podOf(user), ["metadata", "annotations", "k8s.v1.cni.cncf.io/networks"]) ?? "");
   const own = user.metadata.namespace;

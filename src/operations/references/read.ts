@@ -14,12 +14,13 @@ const timeoutSeconds = 60;
 /** Objects by resource type. */
 export type Live = ReadonlyMap<string, readonly LiveObject[]>;
 
-/** Lists objects in a cluster, or in one of its downstream clusters. Throws if that does not answer. */
+/** Lists objects in a cluster, or in the named downstream cluster. Throws if the cluster does not answer. */
 export type LiveReader = (types: readonly string[], downstream: string | undefined) => Promise<Live>;
 
 /**
- * Also tries the planned addresses of control plane nodes. After a move to another subnet, the state still has the old ones.
- * @param cluster as the state has it
+ * Returns a reader that tries the control plane addresses in Pulumi's state, and then those in the stack file. After a
+ * move to another subnet, the state still has the old addresses.
+ * @param cluster with the addresses in the state
  */
 export function liveReader(
   cluster: RunningCluster,
@@ -47,7 +48,7 @@ function readerOf(cluster: RunningCluster): LiveReader {
     });
 }
 
-/** A downstream cluster that Cluster API has not created yet has no objects. */
+/** Lists objects in a cluster or its downstream cluster. Finds none if Cluster API has not created the latter yet. */
 export async function readCluster(kubectl: Kubectl, types: readonly string[], downstream?: string): Promise<Live> {
   if (!downstream) return readTypes(kubectl, types);
   return inDownstream(kubectl, downstream, (inside) => readTypes(inside, types)).catch((error: unknown): Live => {
@@ -64,7 +65,8 @@ export async function readTypes(kubectl: Kubectl, types: readonly string[]): Pro
   const read = async (type: string): Promise<[string, LiveObject[]]> => {
     const objects = await listObjects<LiveObject>(kubectl, type, "--all-namespaces", "--show-managed-fields").catch(
       (error: unknown) => {
-        // kubectl also reports a missing type if it could not read the list of types. Every cluster has namespaces.
+        // A missing type has no objects. But kubectl reports the same error if API discovery fails, so it is thrown for
+        // namespaces, which every cluster has.
         if (type === "namespaces" || !failedWith(error, "missing-type")) throw error;
         return [];
       },

@@ -1,6 +1,6 @@
 /**
- * Routes and policies depend on the listeners of a Gateway. This follows from their specifications, because a route can
- * keep the status `Accepted` after its Gateway is gone. Pure functions.
+ * Detects the routes and policies that lose their Gateway listener in a change. It compares their `spec`, because a
+ * route can keep the status `Accepted` after its Gateway is gone. Pure functions.
  * Source: github.com/envoyproxy/gateway, v1.10.0: internal/gatewayapi/helpers.go (`GetReferencedListeners`,
  * `computeHosts`), contexts.go (`AllowsKind`, `AllowsNamespace`); issue 774.
  */
@@ -38,10 +38,10 @@ interface ParentReference {
   port?: number;
 }
 
-/** Requests that reach a route. */
+/** A port and a host name on which a route receives requests. */
 interface Attachment {
   port: number;
-  /** As the route names it; `*` if it accepts the host names of its listeners. */
+  /** Host name from the route's `hostnames`; `*` if it has none, and so accepts those of its listeners. */
   host: string;
   /** False if the listener only has some of the names that the route's wildcard matches. */
   isWhole: boolean;
@@ -67,7 +67,7 @@ export const gatewayRule: Rule = {
     user.kind.endsWith("Route") ? routeLoss(user, gateway, remainder) : targetLoss(user, gateway, remainder),
 };
 
-/** Returns the references of a route, of a ListenerSet or of a policy. */
+/** Returns the parents or targets that a route, a ListenerSet or a policy refers to. */
 export function parentsOf({ spec }: KubernetesObject): ParentReference[] {
   const fields = ["parentRefs", "parentRef", "targetRefs", "targetRef"];
   return fields.flatMap((field) => (valueAt(spec, [field]) ?? []) as ParentReference[]);
@@ -125,7 +125,7 @@ function routeLoss(route: KubernetesObject, gateway: KubernetesObject, remainder
   const hasLostPorts = (some: Attachment[]): boolean =>
     lost.every(({ port }) => some.some((each) => each.port === port));
   if (missingIn(providers).length === 0) return { detail: detail.join(", "), isPartial: true };
-  // A route that gains a host name in the place of the lost one moves to another domain.
+  // If the route gains another host name on the same ports, it only moves to another domain: a partial loss.
   return {
     detail: detail.join(", "),
     ...(hasLostPorts(kept) && { loses: "host name", isPartial: hasLostPorts(gained) }),
@@ -164,7 +164,7 @@ function admits(
   gateway: KubernetesObject,
   namespaces: readonly KubernetesObject[],
 ): boolean {
-  // An implementation can have its own protocols, such as Istio's HBONE.
+  // For a protocol that is not in the table, such as Istio's HBONE, assume that the route's kind is allowed.
   const allowed = kinds.length > 0 ? kinds.map((each) => each.kind) : (kindsByProtocol[protocol] ?? [kind]);
   if (!allowed.includes(kind)) return false;
   if (from !== "Selector") return from === "All" || namespace === gateway.metadata.namespace;
@@ -172,7 +172,7 @@ function admits(
   return selects(selector, { ...labels, "kubernetes.io/metadata.name": namespace ?? "" });
 }
 
-/** A wildcard stands for one or more labels. */
+/** Returns whether a host name matches a pattern, in which `*` stands for one or more DNS labels. */
 function covers(pattern: string, host: string): boolean {
   return pattern.startsWith("*") ? host.endsWith(pattern.slice(1)) : pattern === host;
 }

@@ -11,7 +11,8 @@ import { attachmentsOf, gatewayGroup, isGatewayReference, parentsOf, referencesT
 const shown = 10;
 
 /**
- * @param ofAddons objects whose problems the health of the add-ons already shows
+ * Returns the warnings about a cluster's Services and routes.
+ * @param ofAddons objects to skip, because `status` already shows their problems under their add-on
  * @throws Error if the cluster does not answer
  */
 export async function readStranded(kubectl: Kubectl, ofAddons: readonly KubernetesObject[]): Promise<string[]> {

@@ -60,7 +60,7 @@ function refersTo({ apiVersion, kind, name, uid }: Reference, owner: KubernetesO
 /**
  * Returns the bound PVCs that the deletion of a resource deletes. If there are none, it adds its objects to `earlier`.
  * @param object as in the outputs of the resource, so that it has no namespace if its kind has none
- * @param earlier deletions of this run in the same cluster. A PVC can have two owners that are deleted at the same time
+ * @param earlier earlier deletions of this run in the same cluster, because a PVC can have two owners that both go
  * @param uid skips an object with another UID. @default any
  * @throws Error with the output of kubectl
  */
@@ -69,7 +69,8 @@ export async function deletedClaims(
   object: KubernetesObject,
   { isOrphaning, earlier, uid }: { isOrphaning: boolean; earlier: Deletion[]; uid?: unknown },
 ): Promise<KubernetesObject[]> {
-  // An owner is in the namespace of its dependents, or has none. A release can have objects anywhere.
+  // Owners and dependents share a namespace, so only search there. Search all namespaces for a cluster-scoped object,
+  // and for a Helm release, which can have objects anywhere.
   const { namespace, name } = object.metadata;
   const scope = object.kind === "Namespace" && object.apiVersion === "v1" ? name : !isRelease(object) && namespace;
   const purpose = `cannot check which data would be lost with ${labelOf(object)}`;
@@ -80,7 +81,7 @@ export async function deletedClaims(
       ...(scope ? ["--namespace", scope] : ["--all-namespaces"]),
     ),
   );
-  // A PVC that the user has deleted stays for as long as a pod uses it.
+  // Skip PVCs that the user has already deleted, and that only remain because a pod uses them.
   const claims = all.filter(
     (claim) => valueAt(claim, ["status", "phase"]) === "Bound" && !valueAt(claim.metadata, ["deletionTimestamp"]),
   );
@@ -99,7 +100,7 @@ export async function deletedClaims(
   return lost;
 }
 
-/** Returns whether Helm's marks say that an object is part of a release, although its newest manifest lacks it. */
+/** Returns whether Helm's labels and annotations assign an object to a release whose newest manifest lacks it. */
 function isAddedTo(release: KubernetesObject, object: KubernetesObject): boolean {
   const isListed = (release.items as KubernetesObject[]).some((each) => idOf(each, "") === idOf(object, ""));
   const isKept = object.metadata.annotations?.["helm.sh/resource-policy"] === "keep";

@@ -1,4 +1,7 @@
-/** The Kubernetes objects of one run: those in the program and in the state, and what the engine has done so far. */
+/**
+ * Tracks the Kubernetes objects of one Pulumi run: those in the program and in the state, and which of them Pulumi has
+ * begun to create or delete. "Own" resources are those that the user's code declares, as opposed to Orrery's.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
@@ -17,14 +20,14 @@ export interface PlannedObject {
   name: string;
   /** False for the resources of Orrery's components. */
   isOwn: boolean;
-  /** Whether a run that does not create it can still have it. A destroy and `--target` skip new resources. */
+  /** Whether the resource counts as existing even if this run skips its creation, as a destroy and `--target` do. */
   exists: boolean;
   /** False for a namespace that an add-on only uses. @default true */
   isOwner?: boolean;
   object?: KubernetesObject;
-  /** Set once it is registered. The engine deletes a resource before that only to replace it. */
+  /** Set once the resource is registered. If Pulumi deletes it before that, the deletion is part of a replacement. */
   urn?: string;
-  /** Reference to its provider. @default the default provider */
+  /** Reference to its Pulumi provider. @default the default provider */
   provider?: string;
 }
 
@@ -38,9 +41,9 @@ export class ProgramObjects {
   readonly planned: PlannedObject[] = [];
   /** Settings of the providers in the program, by their references. */
   readonly providers = new Map<string, ProviderSettings>();
-  /** The user's resources that the engine has begun to create, by URN. */
+  /** The user's resources that Pulumi has begun to create, by URN. */
   readonly created = new Map<string, { provider: string; object: KubernetesObject | undefined }>();
-  /** URNs of the user's resources that the engine has begun to delete. */
+  /** URNs of the user's resources that Pulumi has begun to delete. */
   readonly deleted = new Set<string>();
   /** Types and names of the user's Kubernetes resources and own components that have `retainOnDelete`. */
   readonly retained: string[] = [];
@@ -77,7 +80,7 @@ export class ProgramObjects {
     return settings && kubeconfigOfProvider(settings);
   }
 
-  /** Returns whether a resource of the program has the provider of a step. */
+  /** Returns whether a resource of the program uses the Pulumi provider with this reference. */
   hasProvider({ provider }: PlannedObject, reference: string): boolean {
     return provider === undefined ? isDefault(urnIn(reference)) : provider === reference;
   }
@@ -106,7 +109,10 @@ function isDefault(providerUrn: string): boolean {
   return /^default(_\d|$)/.test(nameOf(providerUrn));
 }
 
-/** @throws Error if the SDK has changed, because nothing is then known about the step */
+/**
+ * Returns the resource options of a step.
+ * @throws Error if this version of Pulumi does not pass them to hooks
+ */
 export function optionsOf({ options }: Step): StepOptions {
   if (options) return options;
   throw new Error(
@@ -116,7 +122,7 @@ export function optionsOf({ options }: Step): StepOptions {
 
 const ofRuns = new WeakMap<object, ProgramObjects>();
 
-/** Returns the objects of the current run. Must be called by the program, because a hook has no run. */
+/** Returns the objects of the current run. Call it from the program: inside a hook, the current run is not known. */
 export function programObjects(): ProgramObjects {
   const run = pulumi.runtime.getMonitor() ?? {};
   const objects = ofRuns.get(run) ?? new ProgramObjects();

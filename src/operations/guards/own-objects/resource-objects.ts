@@ -1,4 +1,7 @@
-/** Maps the resources of the Kubernetes provider to their objects. A Helm release counts as an object of the kind `Release`. */
+/**
+ * Maps the resources of Pulumi's Kubernetes provider to their Kubernetes objects. A Helm release counts as an object of
+ * the kind `Release`.
+ */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
@@ -33,7 +36,7 @@ export function objectOf(type: string, { name, namespace }: ReturnType<typeof pl
   return { apiVersion: apiVersion.replace(/^core\//, ""), kind, metadata };
 }
 
-/** Like {@link objectOf}, for the arguments of a hook, in which a value with a secret is an output. */
+/** Like {@link objectOf}, for the arguments of a Pulumi hook, which wrap each secret value in an Output. */
 export async function objectIn(type: string, { metadata, name, namespace }: Values = {}) {
   return objectOf(type, placeIn(type, await knownInputs({ metadata, name, namespace })));
 }
@@ -74,7 +77,8 @@ export function isContainedIn(object: KubernetesObject, live: KubernetesObject):
 }
 
 /**
- * Reads an object. A Helm release gets the UID of its newest record, and its objects in `items`.
+ * Reads an object. A Helm release gets the UID of the Secret that stores its newest revision, and its objects in
+ * `items`.
  * @returns undefined if it does not exist
  * @throws Error with the output of kubectl
  */

@@ -1,6 +1,7 @@
 /**
- * Ensures that an object has one owner. The provider of a cluster adopts an existing object instead of failing, and
- * deletes an object by its name, so the deletion of one owner would take the object from all others.
+ * Ensures that a Kubernetes object has one owner: one Pulumi resource, Helm release or add-on. Pulumi's Kubernetes
+ * provider adopts an existing object instead of failing, and deletes an object by its name, so the deletion of one
+ * owner would take the object from all others.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/await/await.go (`Creation`, `Deletion`).
  */
 import { cli } from "../../../config/command-name.ts";
@@ -30,7 +31,7 @@ import {
   uidOf,
 } from "./resource-objects.ts";
 
-/** Facts about a creation, from the state and the run. */
+/** Facts from Pulumi's state and the current run that {@link creationProblem} needs. */
 interface StoredOwners {
   /** Returns false for a resource that only uses its object. */
   isOwner: (urn: string) => boolean;
@@ -88,13 +89,15 @@ export async function creationProblem(
   );
   for (const { urn } of rivals) {
     const isLeaving = urn === step.urn || !objects.planned.some(({ name }) => name === nameOf(urn));
-    // The old resource probably has the option too. Otherwise, its own hook refuses its deletion.
+    // Allow a takeover with `retainOnDelete`, because the old resource probably has that option too. If it doesn't, its
+    // own hook refuses its deletion.
     if (retainOnDelete && isLeaving && owners.hasHooks) continue;
     if (urn !== step.urn) {
       const alias = `if you have renamed or moved that resource, keep it with an alias: \`aliases: ["${urn}"]\`, or its former name as an alias of its component`;
       return refusal(`the resource ${resourceOf(urn)}`, isLeaving ? alias : "remove one of the two");
     }
-    // Without its hook, a preview misses the deletion that can come first.
+    // A replacement can delete first, which is safe. A preview only sees that deletion through the old resource's hook,
+    // so without hooks it does not refuse.
     if (owners.hasHooks || !owners.isPreview)
       return `cannot replace ${labelOf(object)}: the new resource would adopt the object, and the old one would then delete it; set \`deleteBeforeReplace: true\` to recreate it, or revert the change`;
   }
@@ -105,8 +108,9 @@ export async function creationProblem(
 
 /**
  * Returns why the object of a resource must not be deleted. The caller must know that the step is not part of a destroy.
- * @param owner `addon` only asks about the user's resources, because add-ons hand objects to each other
- * @param keepsSkipped whether a new resource of the user has its object, even if `--target` or `--exclude` skips it
+ * @param owner of the deleted resource. For `addon`, only the user's resources count as second owners, because add-ons
+ * hand objects to each other
+ * @param keepsSkipped whether a new resource of the user counts as an owner even if `--target` or `--exclude` skips it
  * @throws Error if the cluster does not answer
  */
 export async function deletionProblem(
@@ -119,7 +123,7 @@ export async function deletionProblem(
   const { provider, retainOnDelete } = optionsOf(step);
   const object = await objectIn(step.type, step.oldOutputs);
   if (!object || retainOnDelete) return undefined;
-  // A replacement can delete first, before its resource is registered.
+  // Leave out the resource itself: a replacement can delete the old object before the resource is registered.
   const others = objects.planned
     .filter(({ type, name, urn }) => urn !== undefined || type !== step.type || name !== step.name)
     .filter(({ isOwn }) => isOwn || owner === "user")
@@ -192,7 +196,8 @@ export async function chartWith(
   const addon = addons.find((each) => isOfAddon(origin, each));
   const release = candidates.find((each) => isRelease(each) && isOfRelease(origin, each.metadata));
   const owner = addon ? `the add-on ${addon.name}` : release && `the ${labelOf(release)}`;
-  // Helm's annotations outlast the revision that has set them, and controllers copy them.
+  // Confirm that the release's manifest has the object: Helm's annotations outlast the revision that has set them, and
+  // controllers copy them.
   return owner && (!origin.release || (await releaseContaining(live, kubeconfig))) ? owner : undefined;
 }
 

@@ -33,7 +33,7 @@ export async function keepSharedObjects(
     normalized(each, release.namespace),
   );
   const liveOf = await readLive(kubeconfig, manifest);
-  // Add-ons hand objects to each other.
+  // For an add-on's release, only the user's resources count as second owners: add-ons hand objects to each other.
   const isOwn = objects.isOwn(step.urn);
   const stored = (await storedObjects(objects)).filter(
     ({ urn, object: other }) => (isOwn || objects.isOwn(urn)) && !isSameObject(other, object),

@@ -22,7 +22,10 @@ type Cluster = Pick<RunningCluster, "nodes" | "isNew">;
 /** Whether each node is ready, for the nodes whose kubelets report. */
 type Kubelets = Observation<ReadonlyMap<string, boolean>>;
 
-/** Kubernetes notices a lost node after 50 seconds, and later if the leading controller manager was lost with it. */
+/**
+ * Time to wait for Kubernetes to notice a lost node. That takes 50 seconds, and longer if the leading controller
+ * manager was lost with the node.
+ */
 const noticedSeconds = 120;
 
 /**
@@ -66,7 +69,7 @@ async function watchKubelets(names: string[], cluster: Cluster, tools: Asking, s
   if (names.length === 0 || cluster.isNew) return found;
   await waitUntil(async () => {
     const read = await observe(() => readKubelets(tools));
-    // Without a quorum, no kubelet can report, and the recovery must be possible.
+    // Without an etcd quorum no kubelet can report, so stop waiting and assume none does. Recovery must stay possible.
     if (!read.isKnown && !(await hasQuorum(cluster, tools))) {
       if (!found.isKnown) found = none;
       return [];

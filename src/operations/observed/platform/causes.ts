@@ -52,7 +52,7 @@ export function judgePlatform(
   ]
     .map((each): PlatformFault => ({ ...each, reason: clean.line(each.reason), log: each.log && clean.log(each.log) }))
     .sort((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
-  // An error in the user's files concerns the platform as soon as add-ons wait for the same repository.
+  // A fault in the user's own manifests only counts against the add-ons while some wait for the same Git repository.
   const waitsForGit = all.some(isAwaitedFromGit);
   const counts = ({ isApplication, layer, addon }: PlatformFault): boolean =>
     !isApplication || (waitsForGit && layer === "git" && addon !== undefined);
@@ -67,7 +67,7 @@ export function judgePlatform(
   const addons = expected.addons.map((addon): AddonState => {
     const [found] = [...first.filter(counts), ...own]
       .filter((finding) => finding.addon === addon)
-      // Argo CD or Flux has not failed if it only waits for the same push as its add-ons.
+      // An unpushed folder is only pending, not failed, if the missing add-ons already report the same cause.
       .map((each): PlatformFault => (isUnpushed(each) && !first.includes(each) ? { ...each, state: "pending" } : each))
       .map(withTimeLimit);
     const version = versionOf(addon, objectsOf(addon));

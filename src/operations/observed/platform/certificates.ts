@@ -9,7 +9,7 @@ import { conditionOf, failed, isOverdue, type Unready, wordsOf } from "./conditi
 import { labelOf, unreadyOf } from "./readiness.ts";
 import type { Listed, SeenObject } from "./types.ts";
 
-/** Only listed while a Certificate has a problem. */
+/** The types that explain a failed issuance. They are only listed while a Certificate has a problem. */
 export const issuanceTypes: readonly string[] = [
   "certificaterequest.cert-manager.io",
   "challenge.acme.cert-manager.io",
@@ -35,12 +35,12 @@ export function certificateProblem(certificate: SeenObject, nowMs: number, issua
     ...own,
     reason: [own.reason, ...details].filter(Boolean).join("; "),
     source: found?.object,
-    // `Ready` can have been false for longer than the current attempt has run.
+    // Prefer the start of the current attempt, because `Ready` can have been false for much longer.
     since: conditionOf(certificate, "Issuing", "True")?.lastTransitionTime ?? found?.since ?? own.since,
   };
 }
 
-/** A Certificate stays ready until it expires, however often its renewal fails. */
+/** Reports an overdue renewal, because a Certificate stays ready until it expires, however often its renewal fails. */
 function overdueRenewal({ status }: SeenObject, nowMs: number): Unready | undefined {
   const [due, end] = ["renewalTime", "notAfter"].map((field) => valueAt(status, [field]) as string | undefined);
   return isOverdue(due, nowMs) ? failed(`its renewal has been due since ${due}, and it expires at ${end}`) : undefined;
@@ -59,7 +59,7 @@ function deepestReason(
     const reason = reasonOf(object);
     if (reason) return { text: `${labelOf(object)}: ${reason}`, object, since: object.metadata.creationTimestamp };
   }
-  // Between two attempts, only this condition keeps the error.
+  // Fall back to the condition `Issuing`, the only place that keeps the error between two attempts.
   const failure = valueAt(certificate.status, ["lastFailureTime"]) && conditionOf(certificate, "Issuing", "False");
   return failure ? { text: wordsOf(failure) } : undefined;
 }

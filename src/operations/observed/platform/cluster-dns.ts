@@ -22,7 +22,7 @@ export async function hasLostDns(
   const path = "/api/v1/namespaces/kube-system";
   const { items } = await readPage(kubectl, `${path}/services`, { fieldSelector: "metadata.name=kube-dns" });
   if (valueAt(items, [0, "spec", "selector", "k8s-app"]) !== "kube-dns") return false;
-  // Another tool's workload can have the label on its pods, but not in its selector.
+  // Also look for pods, because another tool's workload can have the label on its pods, but not in its selector.
   return (await readPage(kubectl, `${path}/pods`, { labelSelector: "k8s-app=kube-dns" })).items.length === 0;
 }
 

@@ -16,7 +16,10 @@ export interface Unready {
 export const failed = (reason: string): Unready => ({ state: "failed", reason });
 export const pending = (reason: string, since?: string): Unready => ({ state: "pending", reason, since });
 
-/** The time of the last change is only known for an object that no controller has ever read. */
+/**
+ * Reports an object whose controller has not seen its last change. The start of the wait is only known if the object
+ * has no status at all: it is then its creation time.
+ */
 export function unread({ metadata, status }: SeenObject): Unready {
   return pending("its controller has not read the last change", status ? undefined : metadata.creationTimestamp);
 }
@@ -33,7 +36,7 @@ export function conditionOf(
   type: string,
   value?: string,
 ): ObjectCondition | undefined {
-  // A custom resource can use this field for something else.
+  // A custom resource can use `conditions` for something other than a list, which is then ignored.
   const all = Array.isArray(status?.conditions) ? status.conditions : [];
   return all.find((each) => each.type === type && each.status === (value ?? each.status));
 }

@@ -1,4 +1,7 @@
-/** Reads what the controllers of the catalogue report outside the condition `Ready`. Pure functions. */
+/**
+ * Readiness rules for those custom resources of Orrery's add-ons that need more than the condition `Ready`. Pure
+ * functions.
+ */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf } from "../../../model/facts.ts";
 import type { CephCluster } from "../../clients/custom-objects.ts";
@@ -20,7 +23,7 @@ const rules: [RegExp, Rule][] = [
   [/^trust\.cert-manager\.io Bundle$/, (object) => unmet(object, "Synced") ?? lacks(object, "Synced")],
   [/^external-secrets\.io ((Cluster)?SecretStore|(External|Push)Secret)$/, (object) => lacks(object, "Ready")],
   [/^external-secrets\.io ClusterExternalSecret$/, ofClusterSecret],
-  // The previous version of a package stays healthy while the next one cannot be installed.
+  // Check `Installed` first: a package's previous version stays healthy while the next one cannot be installed.
   [/^pkg\.crossplane\.io (Provider|Function)$/, (object) => unmet(object, "Installed") ?? lacks(object, "Healthy")],
   [/^operator\.cluster\.x-k8s\.io \w+Provider$/, ofProvider],
   [/^postgresql\.cnpg\.io Cluster$/, ofDatabase],
@@ -45,7 +48,7 @@ export function controllerProblem(object: SeenObject): Unready | undefined {
 /** Returns the first of these conditions that exists and is not true. */
 function unmet(object: SeenObject, ...types: string[]): Unready | undefined {
   const found = types.map((type) => conditionOf(object, type)).find((each) => each && each.status !== "True");
-  // The pods show whether they are starting or have failed.
+  // `NoPodReady` only counts as pending, because the pods themselves show whether they are starting or have failed.
   const isWaiting = found?.status !== "False" || /^(WaitingFor|NoPodReady)/.test(found.reason ?? "");
   return found && (isWaiting ? pending(wordsOf(found), found.lastTransitionTime) : failed(wordsOf(found)));
 }
@@ -58,7 +61,9 @@ function textAt({ status }: SeenObject, ...path: PropertyKey[]): string {
   return String(valueAt(status, path) ?? "");
 }
 
-/** A valid certificate stays ready during its renewal. */
+/**
+ * Treats a Certificate that is being issued as pending, unless it has expired. A valid one stays ready in a renewal.
+ */
 function issuing(object: SeenObject): Unready | undefined {
   const unready = conditionOf(object, "Ready", "False");
   return unready && unready.reason !== "Expired" && conditionOf(object, "Issuing", "True")
@@ -73,7 +78,8 @@ function ofClusterSecret(secret: SeenObject): Unready | undefined {
 }
 
 /**
- * After one failed download, `ProviderInstalled` stays false although the next attempt has succeeded.
+ * Judges a Cluster API provider by its installed version first, because `ProviderInstalled` stays false after one
+ * failed download, even if the next attempt has succeeded.
  * Source: sigs.k8s.io/cluster-api-operator, v0.28.0.
  */
 function ofProvider(provider: SeenObject): Unready | undefined {
@@ -83,7 +89,10 @@ function ofProvider(provider: SeenObject): Unready | undefined {
   return unmet(provider, "PreflightCheckPassed", "ProviderInstalled", "ProviderUpgraded") ?? lacks(provider, "Ready");
 }
 
-/** `Ready` only reports "Cluster Is Not Ready". Source: github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go. */
+/**
+ * Explains an unready database by its phase, because `Ready` only says "Cluster Is Not Ready".
+ * Source: github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go.
+ */
 function ofDatabase(database: SeenObject): Unready | undefined {
   const phase = database.status?.phase;
   const unready = conditionOf(database, "Ready", "False");
@@ -102,7 +111,7 @@ function ofCilium(object: SeenObject): Unready | undefined {
   return fault ? failed(wordsOf({ ...fault, reason: fault.type })) : unmet(object, "Valid");
 }
 
-/** A warning only counts if Ceph does not serve its data. A small cluster can have others permanently. */
+/** Reports Ceph's errors, and the warnings that mean an outage. A small cluster can have other warnings permanently. */
 function ofCeph(object: SeenObject): Unready | undefined {
   const cluster = object as CephCluster;
   if (isReportDisabled(cluster)) return ofRook(object);
@@ -118,7 +127,7 @@ function ofRook(object: SeenObject): Unready | undefined {
   return reason === "Failure" ? failed(wordsOf({ reason, message: textAt(object, "message") })) : undefined;
 }
 
-/** A volume that is only `degraded` works. */
+/** Only reports a `faulted` volume, because a `degraded` one still works. */
 function ofLonghorn(volume: SeenObject): Unready | undefined {
   if (textAt(volume, "robustness") !== "faulted") return undefined;
   const [namespace, claim] = ["namespace", "pvcName"].map((field) => textAt(volume, "kubernetesStatus", field));
@@ -126,7 +135,7 @@ function ofLonghorn(volume: SeenObject): Unready | undefined {
 }
 
 /**
- * The default target is also unavailable if it has no URL.
+ * Ignores a target without a URL, because Longhorn also reports its unconfigured default target as unavailable.
  * Source: github.com/longhorn/longhorn-manager, v1.13.1: controller/backup_target_controller.go.
  */
 function ofBackupTarget(target: SeenObject): Unready | undefined {

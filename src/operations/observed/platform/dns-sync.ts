@@ -1,6 +1,6 @@
 /**
- * Finds an external-dns that runs, but no longer updates its records. It retries most errors of a provider and stays
- * ready meanwhile, and no object reports them.
+ * Finds an external-dns that runs, but no longer updates its DNS records. It retries most errors of a DNS provider and
+ * stays ready meanwhile, so only its log shows them.
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0 and v0.24.0: controller/controller.go (`Run`).
  */
 import { cli, needsRealCluster } from "../../../config/command-name.ts";
@@ -14,10 +14,13 @@ import type { Member } from "./members.ts";
 import { labelOf, podCounts, unreadyOf } from "./readiness.ts";
 import type { SeenPod } from "./types.ts";
 
-/** A single failure is usually a rate limit or a restart of the server. */
+/** Consecutive failures that count as a fault. A single one is usually a rate limit or a restart of the DNS server. */
 const fewestFailures = 2;
 
-/** Covers three of the usual sync intervals. The limit also ends the report if the log level hides the recovery. */
+/**
+ * How far back the log is read: three usual sync intervals. An older error is no longer reported, which matters if the
+ * log level hides the recovery.
+ */
 const recent = "--since=15m";
 
 const logsAtOnce = 4;
@@ -63,6 +66,6 @@ function lastingError(log: string): string | undefined {
   const last = log.split("\n").findLast((line) => /consecutive soft errors/.test(line)) ?? "";
   const [, error, count] = /Failed to do run once: (.*) \(consecutive soft errors: (\d+)\)/.exec(last) ?? [];
   if (!error || Number(count) < fewestFailures) return undefined;
-  // Both log formats escape quotes and line breaks.
+  // Undo the escaping of quotes and line breaks, which both log formats (text and JSON) apply.
   return error.replace(/\\(["\\nt])/g, (_, sign) => (/[nt]/.test(sign) ? " " : sign)).replace(/^soft error /, "");
 }

@@ -17,7 +17,7 @@ const logBytes = 32_768;
 /** Minimum length of a Secret's value to be hidden. Shorter ones, such as `true` or a port, occur in every log. */
 const shortestSecret = 6;
 
-/** @param objects all that were listed */
+/** Reads the pods, events or log that explain an unready object. @param objects all listed objects of the cluster */
 export async function readEvidence(
   kubectl: Kubectl,
   { object, isPlatform }: Member,
@@ -34,7 +34,7 @@ export async function readEvidence(
       const events = await readEvents(kubectl, claim ?? pod ?? object);
       evidence.events = pod ? await withSafeOutput(kubectl, pod, events, isPlatform) : events;
     } else if (isPlatform) {
-      // The logs of the user's applications are private.
+      // Only read the logs of add-ons and system pods, because those of the user's applications are private.
       evidence.log = await readLog(kubectl, pod, crash);
     }
   } catch (error) {
@@ -53,7 +53,7 @@ async function unreadyPods(kubectl: Kubectl, object: SeenObject, objects: readon
   if (!labelSelector) return [];
   const path = `/api/v1/namespaces/${object.metadata.namespace}/pods`;
   const { items } = await readPage<SeenPod>(kubectl, path, { labelSelector });
-  // The pods of a workload all use the same network.
+  // Any pod can tell `downNodes` whether the workload uses the host's network.
   const down = downNodes(objects, items[0]);
   const rank = ({ metadata, spec, status }: SeenPod): number =>
     [down.has(spec.nodeName ?? ""), Boolean(metadata.deletionTimestamp), status?.phase === "Failed"].lastIndexOf(true);
@@ -82,7 +82,7 @@ type TimedEvent = SeenEvent & { lastTimestamp?: string; eventTime?: string; seri
 
 async function readEvents(kubectl: Kubectl, { metadata }: Pick<SeenObject, "metadata">): Promise<SeenEvent[]> {
   const { namespace, name, uid } = metadata;
-  // Events outlive their object, and a new object can have the same name.
+  // Also filter by UID, because events outlive their object, and a new object can have the same name.
   const fieldSelector = `involvedObject.name=${name}${uid ? `,involvedObject.uid=${uid}` : ""}`;
   const { items } = await readPage<TimedEvent>(kubectl, `/api/v1/namespaces/${namespace}/events`, { fieldSelector });
   const timeOf = (event: TimedEvent): string =>
@@ -93,7 +93,10 @@ async function readEvents(kubectl: Kubectl, { metadata }: Pick<SeenObject, "meta
     .map(({ type, reason, message }) => ({ type, reason, message }));
 }
 
-/** The events of probes and lifecycle hooks quote the output of their commands, which is as private as a log. */
+/**
+ * Cleans the events of probes and lifecycle hooks, which quote command output that is as private as a log. With
+ * `isShown`, only secrets are hidden. Otherwise, the output is cut off.
+ */
 async function withSafeOutput(
   kubectl: Kubectl,
   pod: SeenPod,

@@ -34,7 +34,10 @@ import {
 } from "./types.ts";
 
 export interface PlatformFault extends Omit<Cause, "addons"> {
-  /** `git` reads a repository, `engine` installs a chart, and `missing` also covers another version. */
+  /**
+   * Where the fault is. `git` and `engine` are objects of Argo CD, Flux or Sveltos that read a repository or install a
+   * chart. `missing` is an object that is absent, or a chart with the wrong version.
+   */
   layer: "node" | "git" | "engine" | "workload" | "object" | "missing";
   addon?: ExpectedAddon;
   isApplication?: boolean;
@@ -42,9 +45,9 @@ export interface PlatformFault extends Omit<Cause, "addons"> {
   isFirst?: boolean;
   /** Whether the main workload of its add-on has no ready pod. */
   isOutage?: boolean;
-  /** Label of the node of its pod. */
+  /** The node on which the faulty object's pod runs, as `Node <name>`. */
   node?: string;
-  /** Label of the object that should write the Secret that it lacks. */
+  /** If the faulty object lacks a Secret: the object that should write it, as `<Kind> <namespace>/<name>`. */
   waitsFor?: string;
   /** Start of a wait that has lasted too long. */
   stuckSince?: string;
@@ -142,22 +145,22 @@ function layerOf(object: SeenObject): PlatformFault["layer"] {
 }
 
 /**
- * Returns whether the platform's Application only repeats an error of the Application for the user's files. Both read
- * the same folder, so both fail if it is unreadable.
+ * Returns whether the Argo CD Application for the add-ons only repeats an error of the Application for the user's
+ * files. Both read the same folder, so both fail if it is unreadable.
  */
 function repeatsApps({ metadata }: SeenObject, reason: string, { objects }: SeenPlatform): boolean {
   if (metadata.name !== platformApplication || !reason.startsWith("ComparisonError")) return false;
   return objects.some((other) => readsOnlyApplications(other) && unreadyOf(other)?.reason === reason);
 }
 
-/** Returns whether an engine's object reads the user's files without the platform, so that it cannot block an add-on. */
+/** Returns whether an Application or Kustomization only reads the user's files, so that it cannot block an add-on. */
 function readsOnlyApplications(object: SeenObject): boolean {
   const { kind, metadata } = object;
   if (kind === "Kustomization") return metadata.name === appsKustomization;
   return metadata.name === appsApplication && valueAt(object, ["spec", "source", "directory", "exclude"]) !== undefined;
 }
 
-/** Returns whether an engine can reach its repository, so that the problem is in the user's files. */
+/** Returns whether Argo CD or Flux can reach its repository, so that the problem is in the user's files. */
 function isAboutContent({ kind }: SeenObject, reason: string): boolean {
   if (unpushed.test(reason)) return true;
   if (kind !== "Application") return kind === "Kustomization";
@@ -167,7 +170,7 @@ function isAboutContent({ kind }: SeenObject, reason: string): boolean {
   );
 }
 
-/** Finds what an add-on lacks. @param present its objects */
+/** Reports an add-on's missing objects, stopped workloads or wrong version. @param present its live objects */
 export function absenceFindings(
   addon: ExpectedAddon,
   present: SeenObject[],
@@ -229,8 +232,8 @@ export function absenceFindings(
 
 /**
  * Returns whether the main workload of an add-on was deleted. Values can rename workloads, so this normally needs all
- * of them to be missing. If the delivery overlooks a deleted workload, it is enough that the main
- * one is missing while another one has its usual name.
+ * of them to be missing. If the tool that delivers the add-on doesn't notice deletions, it is enough that the main
+ * workload is missing while another one has its usual name.
  */
 function lacksMain({ delivery, workloads = [] }: ExpectedAddon, running: readonly SeenObject[]): boolean {
   const [hasMain, ...others] = workloads.map(({ metadata }) =>
@@ -241,7 +244,7 @@ function lacksMain({ delivery, workloads = [] }: ExpectedAddon, running: readonl
   );
 }
 
-/** Returns whether only Helm's record shows that an add-on is installed. */
+/** Returns whether an add-on has no workload, so that only its Helm release Secret can show that it is installed. */
 export function needsRecord({ chart, delivery }: ExpectedAddon, present: readonly SeenObject[]): boolean {
   return chart !== undefined && deliveryStatus(delivery).isByPulumi === true && !present.some(isWorkload);
 }

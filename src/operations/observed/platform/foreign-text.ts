@@ -19,7 +19,7 @@ export function foreignText(secrets: readonly string[] = []): ForeignText {
   const redact = redactor(secrets);
   const clean = (text: string): string =>
     redact(stripVTControlCharacters(text).replace(/[^\P{Cc}\n\t]|\p{Cf}/gu, ""))
-      // Pulumi would turn the first into a color, and GitHub Actions the second into a command.
+      // Break up `<{%`, which Pulumi reads as a color code, and `##[`, which GitHub Actions reads as a command.
       .replaceAll("<{%", "<{ %")
       .replaceAll("##[", "## [");
   return {
@@ -33,7 +33,7 @@ export function foreignText(secrets: readonly string[] = []): ForeignText {
   };
 }
 
-/** Hides what a program prints of its settings: `password: abc`, and lines of a key whose beginning is cut off. */
+/** Hides secrets in a log line: values as in `password: abc`, and base64 lines, which can be part of a private key. */
 function withoutSettings(line: string): string {
   if (/^\s*[A-Za-z0-9+/=]{40,}\s*$/.test(line)) return "[secret]";
   const found = [...line.matchAll(/(?<![\w.-])([\w.-]+)'?(?:: ?| = )/g)].find(([, key = ""]) =>

@@ -7,16 +7,19 @@ import type { ObjectCondition } from "../../clients/objects.ts";
 import { conditionOf, failed, pending, type Unready, unread, wordsOf } from "./conditions.ts";
 import type { SeenObject } from "./types.ts";
 
-/** The object itself, a listener, or the entry for one parent. */
+/** A part of a status that has conditions: the object itself, a listener, or the entry for one parent. */
 interface Part {
   name?: string;
   conditions?: (ObjectCondition & { observedGeneration?: number })[];
 }
 
-/** The most specific one is first. `BackendsAvailable` does not count, because an application can be stopped on purpose. */
+/**
+ * Conditions that must be true, the most specific one first. `BackendsAvailable` is left out, because an application
+ * can be stopped on purpose.
+ */
 const required = ["ResolvedRefs", "Accepted", "Programmed"];
 
-/** Normal while the proxies start, or while cert-manager issues the certificate of a listener. */
+/** Reasons that count as pending: they are normal while proxies start, or cert-manager issues a certificate. */
 const waiting = /^(Pending|\w*InProgress|NoResources|NoReadyListeners|InvalidCertificateRef: .*does not exist)/;
 
 /** Returns why a Gateway or a GatewayClass is not ready. */
@@ -29,7 +32,7 @@ export function ofGateway(object: SeenObject): Unready | undefined {
 export function ofRoute(route: SeenObject): Unready | undefined {
   const parents = partsOf(route, "parents");
   if (parents.some((part) => isCurrent(part, route))) return worstOf(parents, route);
-  // A mesh need not report on a route whose parent is a Service.
+  // Only expect a status if a parent is a Gateway. A mesh need not report on a route whose parent is a Service.
   const references = (valueAt(route, ["spec", "parentRefs"]) ?? []) as { kind?: string }[];
   return references.some(({ kind = "Gateway" }) => kind === "Gateway")
     ? pending("no Gateway has accepted it", route.status ? undefined : route.metadata.creationTimestamp)
@@ -45,7 +48,7 @@ function partsOf({ status }: SeenObject, field: string): Part[] {
   return (valueAt(status, [field]) ?? []) as Part[];
 }
 
-/** The entry of a former parent can stay in the status, with its old generation. */
+/** Returns whether a part is about the current generation. A former parent's entry can stay, with an old generation. */
 function isCurrent({ conditions = [] }: Part, { metadata }: SeenObject): boolean {
   return conditions.some(({ observedGeneration }) => !(Number(observedGeneration) < Number(metadata.generation)));
 }
@@ -58,7 +61,7 @@ function worstOf(parts: readonly Part[], object: SeenObject): Unready | undefine
     const words = wordsOf(unmet);
     const reason = name ? `listener ${name}: ${words}` : words;
     if (unmet.status === "False" && !waiting.test(words)) return failed(reason);
-    // The default status in the CRDs has the time 1970-01-01.
+    // The CRDs' default status has the time 1970-01-01, so use the object's creation time in that case.
     const since = unmet.lastTransitionTime;
     return pending(reason, since?.startsWith("1970-") ? object.metadata.creationTimestamp : since);
   });

@@ -11,7 +11,7 @@ import { inspectionHint } from "./next-steps.ts";
 import { downNodes, isNode, labelOf } from "./readiness.ts";
 import type { ExpectedPlatform, SeenObject, SeenPlatform } from "./types.ts";
 
-/** The approver answers within seconds, unless it is restarting. */
+/** Time for which a request may stay pending. The approver answers within seconds, unless it is restarting. */
 const longestPendingMs = 300_000;
 
 export function kubeletRequestFindings(
@@ -25,7 +25,8 @@ export function kubeletRequestFindings(
   return objects.filter(isNode).flatMap(({ metadata: { name } }): PlatformFault | [] => {
     const open = sinceLastApproval(byUser.get(`system:node:${name}`) ?? []);
     const [oldest, newest] = [open[0], open.at(-1)];
-    // A kubelet asks again every 15 minutes. An abandoned request stays for a day, but the approved one only for an hour.
+    // Ignore requests older than an hour: a waiting kubelet asks again every 15 minutes, so they are abandoned.
+    // Kubernetes keeps them for a day, but deletes the approved request that followed them after an hour.
     if (!oldest || !newest || silent.has(name) || isOverdue(newest.metadata.creationTimestamp, nowMs)) return [];
     const denied = open.findLast((each) => conditionOf(each, "Denied", "True"));
     if (!denied && nowMs - timeOf(oldest) <= longestPendingMs) return [];

@@ -12,7 +12,7 @@ import type { ExpectedAddon, ExpectedPlatform, Listed, ObjectName, SeenObject, S
 
 const pageSize = 500;
 
-/** The kinds of Kubernetes that have a readiness, with their API versions. */
+/** The built-in Kubernetes kinds whose readiness is checked, with their API versions. */
 export const builtInKinds: Readonly<Record<string, string>> = {
   Node: "v1",
   DaemonSet: "apps/v1",
@@ -33,7 +33,7 @@ export function hasOnlyStatus(object: ObjectName): boolean {
   return isCustom(object) || object.kind === "APIService";
 }
 
-/** Types whose objects come from charts or operators, by the add-on with which they are listed. */
+/** Custom resource types whose objects charts or operators create, by the add-on that must be present to list them. */
 const chartTypes: ReadonlyMap<string, string[]> = new Map([
   ["gateway-api", ["gateway", "grpcroute", "httproute"].map((kind) => `${kind}.gateway.networking.k8s.io`)],
   ["kube-prometheus-stack", ["alertmanager.monitoring.coreos.com", "prometheus.monitoring.coreos.com"]],
@@ -41,15 +41,15 @@ const chartTypes: ReadonlyMap<string, string[]> = new Map([
   ["rook-ceph-cluster", ["cephblockpool.ceph.rook.io", "cephcluster.ceph.rook.io"]],
 ]);
 
-/** Types that only count with the renewals and syncs, but have no alert. */
+/** Further types to list, by add-on, if {@link checksSyncs} is true. Unlike `syncedKinds`, they have no alert. */
 const statusTypes: ReadonlyMap<string, string[]> = new Map([
   ["kubelet-csr-approver", ["certificatesigningrequest.certificates.k8s.io"]],
   ["longhorn", ["backuptarget.longhorn.io"]],
 ]);
 
 /**
- * Returns whether the health includes what controllers keep renewing or syncing, such as Certificates and
- * ExternalSecrets. Their state says nothing about an installation or a delivery.
+ * Returns whether the health check includes objects that controllers keep renewing or syncing, such as Certificates and
+ * ExternalSecrets. They are left out while add-ons are being installed, because their state says nothing about that.
  */
 export function checksSyncs({ withCharts = false, isInstalling }: ExpectedPlatform): boolean {
   return withCharts && !isInstalling;
@@ -80,7 +80,10 @@ export async function readPage<T>(
   );
 }
 
-/** @param hasSharedLists whether `kubectl` already has the lists that other checks read in full */
+/**
+ * Lists all objects of a built-in kind, page by page.
+ * @param hasSharedLists whether `kubectl` caches full lists for other checks, which are then reused
+ */
 export async function listBuiltIn(kubectl: Kubectl, kind: string, hasSharedLists = false): Promise<SeenObject[]> {
   if (hasSharedLists && ["Node", "DaemonSet", "PersistentVolumeClaim"].includes(kind))
     return (await listObjects<SeenObject>(kubectl, `${kind.toLowerCase()}s`, "--all-namespaces")).map(trimmed);

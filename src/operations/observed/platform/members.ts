@@ -25,7 +25,7 @@ export function isSame(wanted: ObjectName, { apiVersion, kind, metadata }: Objec
   return groupOf(wanted.apiVersion) === groupOf(apiVersion) && namespace === (metadata.namespace ?? namespace);
 }
 
-/** Returns the objects that count: those of the add-ons in their order, and then all others. */
+/** Returns the objects that the health check judges: those of the add-ons in their order, and then all others. */
 export function membersOf(expected: ExpectedPlatform, objects: readonly SeenObject[]): Member[] {
   const current = withoutOldJobs(objects).filter((object) => !isNode(object));
   const named = new Map(current.map((object) => [object, namedAddon(object, expected)]));
@@ -42,7 +42,7 @@ export function membersOf(expected: ExpectedPlatform, objects: readonly SeenObje
       addonAround(object, expected) ??
       addonOfSource(object, expected) ??
       byClass.get(classOf(object) ?? "");
-    // Talos itself can deploy the network plugin, kube-proxy and the DNS.
+    // Count critical workloads in kube-system too, because Talos itself can deploy the CNI, kube-proxy and DNS.
     const isCritical = object.spec?.template?.spec?.priorityClassName?.startsWith("system-") ?? false;
     const isPlatform =
       addon !== undefined || isPod(object) || (isCritical && object.metadata.namespace === "kube-system");
@@ -61,7 +61,7 @@ export function isOfEngine({ apiVersion }: ObjectName): boolean {
 
 function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform): ExpectedAddon | undefined {
   const origin = originOf(object);
-  // The manifests of an add-on are listed by name.
+  // Chart objects are recognized by their origin, and an add-on's other objects by their names.
   const isOfChart = origin.release !== undefined || origin.application !== undefined;
   return addons.find(
     ({ name, chart, namespace, objects, optional = [], workloads = [] }) =>
@@ -87,7 +87,10 @@ function addonOfSource({ kind, metadata }: SeenObject, { addons }: ExpectedPlatf
   return addons.find(({ objects }) => objects.some((each) => labelOf(each) === release));
 }
 
-/** An operator can create workloads without an owner. They are recognized by a priority class with the add-on's name. */
+/**
+ * Returns a workload's priority class and namespace. An operator can create workloads without an owner, which are
+ * assigned to an add-on through a priority class that starts with the add-on's name.
+ */
 function classOf(object: SeenObject): string | undefined {
   const name = isWorkload(object) && object.spec?.template?.spec?.priorityClassName;
   return name ? `${name} ${object.metadata.namespace}` : undefined;
@@ -125,7 +128,9 @@ const versionPaths: Record<string, PropertyKey[][]> = {
   ClusterSummary: [["spec", "clusterProfileSpec", "helmCharts", 0, "chartVersion"]],
 };
 
-/** Returns the version of an add-on's chart, from its engine or from the labels of its workloads. */
+/**
+ * Returns an add-on's chart version, from the object of Argo CD, Flux or Sveltos, or else from its workloads' labels.
+ */
 export function versionOf({ name, chart }: ExpectedAddon, objects: readonly SeenObject[]): string | undefined {
   const prefix = `${chart?.name ?? name}-`;
   const found = [
@@ -135,6 +140,6 @@ export function versionOf({ name, chart }: ExpectedAddon, objects: readonly Seen
       .flatMap((label) => (label.startsWith(prefix) ? label.slice(prefix.length).replace("_", "+") : [])),
   ];
   const version = found.map(String).find((text) => /^v?\d+\.\d+\.\d[\w.+-]*$/.test(text));
-  // Flux appends the digest of an OCI chart.
+  // Remove the digest that Flux appends to the version of an OCI chart.
   return chart && version?.replace(/\+[0-9a-f]{12}$/, "");
 }

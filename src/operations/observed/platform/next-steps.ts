@@ -10,12 +10,16 @@ import { isOfEngine } from "./members.ts";
 import { crashOf } from "./pod-reasons.ts";
 import type { Evidence, ExpectedAddon, ObjectName } from "./types.ts";
 
-/** Returns the step for a fault that its reason identifies, and that no other fault causes. @param source of the reason */
+/**
+ * Returns advice if the reason alone identifies a fault, which then counts as a root cause.
+ * @param source the derived object that has reported the reason, such as a Certificate's Order
+ */
 export function hintOf(reason: string, object: ObjectName, source?: ObjectName): string | undefined {
   const { namespace } = object.metadata;
   const [, kind = "", name] = /\b(secret|configmap)s? "([a-z0-9][a-z0-9.-]*)" not found/i.exec(reason) ?? [];
   if (name) {
-    // A ClusterIssuer reads its Secrets from cert-manager's namespace, and not from that of the Certificate.
+    // Name no namespace if a derived object has reported this: a ClusterIssuer reads its Secrets from cert-manager's
+    // namespace, and not from that of the Certificate.
     const place = namespace && !source ? ` in the namespace ${namespace}` : "";
     return `create the ${/secret/i.test(kind) ? "Secret" : "ConfigMap"} ${name}${place}, or correct its name`;
   }

@@ -15,7 +15,7 @@ export function crashOf(pod: SeenPod): SeenContainer | undefined {
   return containersOf(pod).find(({ state, lastState }) => {
     if (state?.waiting) return state.waiting.reason === "CrashLoopBackOff";
     const { exitCode, reason } = state?.terminated ?? lastState?.terminated ?? {};
-    // After a reboot, all containers of the node have ended for an unknown reason.
+    // Ignore the reason `Unknown`, which all containers of a node get after a reboot.
     return Boolean(exitCode) && reason !== "Unknown";
   });
 }
@@ -31,7 +31,7 @@ export function reasonIn({ pod, claim, events = [] }: Evidence, nowMs: number): 
   const ofClaim = claim && claimReason(claim.metadata.name, events);
   if (ofClaim) return ofClaim;
   const unscheduled = conditionOf(pod, "PodScheduled", "False");
-  // The rest of the message says that evicting other pods would not help.
+  // Cut off the end of the message, which only says that evicting other pods would not help.
   if (unscheduled) return failed(wordsOf(unscheduled).replace(/\.? (no new claims to|preemption:) .*/, ""));
   return containerReason(pod, events) ?? eventReason(pod, events, nowMs);
 }
@@ -48,7 +48,7 @@ export function containerReason(pod: SeenPod, events: readonly SeenEvent[]): Unr
   const crash = crashOf(pod);
   if (crash) {
     const { exitCode, reason, message } = crash.state?.terminated ?? crash.lastState?.terminated ?? {};
-    // Other messages are written by the container itself, so they can contain its secrets.
+    // Only show the message of a `StartError`. The container itself writes other messages, which can contain secrets.
     const words = wordsOf({ reason, message: reason === "StartError" ? message : undefined });
     return failed(`container ${crash.name} has crashed with exit code ${exitCode ?? "unknown"} (${words})`);
   }
@@ -56,13 +56,13 @@ export function containerReason(pod: SeenPod, events: readonly SeenEvent[]): Unr
     .flatMap(({ state }) => state?.waiting ?? [])
     .find(({ reason = "" }) => !/^(ContainerCreating|PodInitializing|)$/.test(reason));
   if (!waiting) return undefined;
-  // Between two attempts, the status can lack the answer of the registry.
+  // Prefer the event of a failed pull, because the status can lack the registry's answer between two attempts.
   const pull = /Pull/.test(waiting.reason ?? "") && events.find(({ message }) => message?.startsWith("Failed to pull"));
   return failed(pull ? `${pull.message}` : wordsOf(waiting));
 }
 
 function eventReason(pod: SeenPod, events: readonly SeenEvent[], nowMs: number): Unready | undefined {
-  // A later event shows that the pod has got past an earlier problem.
+  // Only the newest event counts, because it shows that the pod has got past earlier problems.
   const last = events.find(({ reason = "" }) => !/^(FailedScheduling|Scheduled|DNSConfigForming)$/.test(reason));
   if (last?.type !== "Warning") return last?.reason === "Pulling" ? pending(`${last.message}`) : undefined;
   const isStarting = last.reason === "Unhealthy" && nowMs - Date.parse(pod.metadata.creationTimestamp ?? "") < startMs;

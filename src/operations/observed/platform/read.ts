@@ -1,4 +1,7 @@
-/** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
+/**
+ * Reads the objects of a cluster, from which the health of its add-ons (the "platform") is judged. Pods are only read
+ * for a limited number of workloads that are not ready.
+ */
 
 import { cli } from "../../../config/command-name.ts";
 import { clusterTimeMs } from "../../../model/cluster-time.ts";
@@ -120,7 +123,9 @@ async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promi
   return seen;
 }
 
-/** Takes one object of each add-on first, so that a large add-on does not hide the others. */
+/**
+ * Selects the unready objects to examine. Takes one of each add-on first, so a large add-on does not hide the others.
+ */
 function suspectsOf(members: readonly Member[]): Member[] {
   const unready = members.filter(({ object }) => !hasOnlyStatus(object) && unreadyOf(object));
   const own = unready.filter(({ isPlatform }) => isPlatform);

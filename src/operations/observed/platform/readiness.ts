@@ -41,7 +41,7 @@ export function undeliveredOf(object: SeenObject): Unready | undefined {
   const { apiVersion, kind, metadata, spec, status } = object;
   if (metadata.deletionTimestamp) return ofDeleted(object);
   const own = isWorkload(object) ? ofWorkload(object) : ruleFor(`${apiVersion} ${kind}`)(object);
-  // Flux only updates the generation after a success, so a reported problem comes first.
+  // Flux only updates `observedGeneration` after a success, so a reported problem takes priority over an old one.
   const isOutdated = !spec?.suspend && Number(status?.observedGeneration) < Number(metadata.generation);
   return own ?? (isOutdated ? unread(object) : undefined);
 }
@@ -79,7 +79,7 @@ function ofWorkload(workload: SeenObject): Unready | undefined {
   const { ready, wanted, updated } = podCounts(workload);
   const { type, rollingUpdate } = workload.spec?.updateStrategy ?? {};
   const toUpdate = type === "OnDelete" ? 0 : wanted - (rollingUpdate?.partition ?? 0);
-  // During a rollout, the ready pods can be the old ones.
+  // Also require a finished rollout, because the ready pods can still be the old ones.
   const isRolledOut = updated >= toUpdate && (workload.status?.replicas ?? 0) <= wanted;
   if (ready >= wanted && isRolledOut) return undefined;
   const failure = conditionOf(workload, "ReplicaFailure", "True") ?? conditionOf(workload, "Progressing", "False");

@@ -1,4 +1,6 @@
-/** Adds what only Talos knows to the causes of a cluster, such as a missing time or DNS. */
+/**
+ * Adds the faults that only Talos knows, such as failing NTP or DNS, to the root causes in a cluster's health report.
+ */
 import { observe } from "../../../model/observation.ts";
 import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
 import { diagnoseNodes, diagnoseUplink, isFault } from "../node-causes.ts";
@@ -20,7 +22,7 @@ export async function readTalosCauses(cluster: RunningCluster, isReady: (node: s
       Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl) : []]),
     ),
   );
-  // The diagnoses never throw, so talosctl cannot run at all. The check of etcd fails then too, and is reported.
+  // A failure here means that talosctl cannot run at all. Report nothing, because the etcd check already reports that.
   if (!found.isKnown) return [];
   return found.value
     .flat()

@@ -8,7 +8,7 @@ export interface ObjectName {
   metadata: { name: string; namespace?: string };
 }
 
-/** An engine's report about an add-on. */
+/** The report of Argo CD, Flux or Sveltos on its installation of an add-on. */
 export interface Progress {
   state: "delivered" | "pending" | "failed";
   /** Why it is not delivered, in the words of its controller if possible. */
@@ -19,7 +19,7 @@ export interface ExpectedAddon {
   name: string;
   delivery: string;
   namespace?: string;
-  /** @default it only has objects */
+  /** Its Helm chart; absent if the add-on only consists of plain manifests. */
   chart?: { name?: string; version: string };
   /** Version in the stack file, which Git can deliver before the next `up`. @default that of `chart` */
   plannedVersion?: string;
@@ -37,7 +37,7 @@ export interface ExpectedAddon {
   isBase?: boolean;
   /** Whether Orrery itself defines its objects, so that each of their Deployments needs a pod. */
   isBuiltIn?: boolean;
-  /** Only in a downstream cluster: what the engine of the management cluster reports. */
+  /** Only for a downstream cluster: the report of the management cluster's tool that installs the add-on. */
   progress?: Progress | { state: "unknown"; reason: string };
 }
 
@@ -52,9 +52,15 @@ export interface ExpectedPlatform {
   isInstalling?: boolean;
   /** Whether the static pods of the control plane and Talos' own DNS server count. @default false */
   withControlPlane?: boolean;
-  /** Whether Helm's records count, and the APIServices, routes and storage of charts. After an installation, so do renewals and syncs. @default false */
+  /**
+   * Whether to also check the status of Helm releases, and the APIServices, routes and storage objects that charts
+   * create. Unless `isInstalling` is set, that includes Certificates and synced Secrets. @default false
+   */
   withCharts?: boolean;
-  /** Whether only the delivery counts. A push must not wait for a certificate or an address of a gateway. @default false */
+  /**
+   * Whether to check only that the objects are applied, as after a Git push, which must not wait for a certificate or a
+   * gateway's address. @default false
+   */
   isDelivery?: boolean;
   /** Whether `kubectl` is that of `SharedAnswers`, which reads some lists in full anyway. @default false */
   hasSharedLists?: boolean;
@@ -155,7 +161,7 @@ export interface Listed {
 
 export interface SeenPlatform {
   objects: SeenObject[];
-  /** By the label of the object. */
+  /** Evidence for each examined object, by `<Kind> <namespace>/<name>`. */
   evidence: Record<string, Evidence>;
   /** Names of the deployed Helm releases. Only read if a chart has no workload. */
   releases?: string[];
@@ -170,7 +176,7 @@ export interface SeenPlatform {
   nowMs: number;
 }
 
-/** A symbol, so that JSON omits the field. */
+/** Key of a field of {@link Cause}. It is a symbol, so that `--json` omits the field. */
 export const onDownNode: unique symbol = Symbol("onDownNode");
 
 export interface Cause {

@@ -1,6 +1,6 @@
 /**
- * Reports user volumes that are not mounted. Their node is ready anyway, and a mount of the kubelet creates their folder on
- * the system disk.
+ * Reports Talos user volumes that are not mounted. Their node is ready anyway, and a kubelet mount then creates their
+ * folder on the system disk, so data can land there unnoticed.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/runtime/machine_status.go and system/services/kubelet.go.
  */
 
@@ -16,7 +16,7 @@ import type { Cause } from "./types.ts";
 const nodesAtOnce = 8;
 const answerMs = 60_000;
 
-/** Asks the named nodes. Never throws: a node that does not answer has an unknown cause. */
+/** Checks the named nodes. Never throws: a node that does not answer gets a cause with the state `unknown`. */
 export async function readVolumeCauses(cluster: RunningCluster, names: readonly string[]): Promise<Cause[]> {
   const nodes = cluster.nodes.filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return [];

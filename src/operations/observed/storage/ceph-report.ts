@@ -10,10 +10,13 @@ import type { Unmet } from "../../../util/wait.ts";
 import type { CephCluster } from "../../clients/custom-objects.ts";
 import { type Kubectl, listType } from "../../clients/kubectl.ts";
 
-/** Time for the operator to start on another node. */
+/** Time by which a report may be late, so that the operator can restart on another node. */
 const graceMs = 300_000;
 
-/** Rook's chart gives the CSI drivers keys of the type `aes`, because kernels before 7.0 know no other. */
+/**
+ * Ceph's warnings about old key types. They are expected: Rook's chart gives the CSI drivers keys of the type `aes`,
+ * because kernels before 7.0 know no other.
+ */
 export const keyTypeWarnings: readonly string[] = [
   "AUTH_INSECURE_ROTATING_SERVICE_KEY_TYPE",
   "AUTH_INSECURE_CLIENT_KEY_TYPE",
@@ -37,8 +40,8 @@ export function isReportOld(cluster: CephCluster, nowMs: number): boolean {
 }
 
 /**
- * Returns the codes of the errors that need an administrator, or the health if Ceph names none. A crashed module of the
- * manager is an error that harms no data, and that does not end by itself.
+ * Returns the codes of the errors that need an administrator, or the overall health if Ceph names none. A crashed
+ * manager module is left out, because that error harms no data and does not end by itself.
  */
 export function errorCodes({ status }: CephCluster): string[] {
   const { health = "no status", details = {} } = status?.ceph ?? {};
@@ -82,7 +85,7 @@ export async function unchangedReports(kubectl: Kubectl, earlier: readonly CephC
   return current.filter((cluster) => known.includes(reportOf(cluster))).map(awaitedReport);
 }
 
-/** Waiting for the next report is normal, so only an error has the hint. */
+/** Describes the wait for Rook's next report. The advice is only shown if the wait fails, because waiting is normal. */
 export function awaitedReport(cluster: CephCluster): Unmet {
   const reason = uncheckedReason(cluster);
   return { text: `${reason} (${newReportHint(cluster)})`, phase: reason, summary: reason };

@@ -1,10 +1,10 @@
-/** Finds the release of claims that an operator has created for an object of a chart, such as a database. */
+/** Finds the Helm release behind PVCs that an operator has created for an object of a chart, such as a database. */
 import type { NamespaceContents } from "../namespace-contents.ts";
 import type { LiveObject } from "../owner-inventory.ts";
 import { releaseOf, type Volume } from "./claimed-volumes.ts";
 
 /**
- * Gives each claim the release of its owners, which it is deleted with.
+ * Sets `release` of each volume whose PVC has an owner in a Helm release, because uninstalling that deletes the PVC.
  * @param isWanted selects the namespaces to read
  * @throws Error if a request fails
  */

@@ -19,9 +19,9 @@ export interface Volume {
   isBound: boolean;
   /** The claim was deleted, and only stays while a pod uses it. */
   isTerminating?: true;
-  /** Release whose chart contains the claim. Claims of a StatefulSet are not part of a chart. */
+  /** Helm release or Application whose chart contains the claim. Claims of a StatefulSet are not part of a chart. */
   release?: string;
-  /** Owner of the claim, which is deleted with it. */
+  /** Owner of the claim. Deleting the owner also deletes the claim. */
   owner?: { group: string; kind: string; name: string };
 }
 

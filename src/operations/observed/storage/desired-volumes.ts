@@ -3,18 +3,18 @@ import { bytesIn } from "../install-disk.ts";
 
 export interface WantedVolume {
   name: string;
-  /** Of its partition. */
+  /** Label of its partition. */
   label: string;
   /** CEL expression that selects its disk. */
   match: string;
-  /** In bytes, like `max`. */
+  /** Minimum size in bytes. */
   min: number;
-  /** NaN if it is relative to the disk. */
+  /** Maximum size in bytes; NaN if it is relative to the disk. */
   max: number;
-  /** The limit as it is written, such as `50%` or `-10GiB`. @default `max` has it */
+  /** A relative maximum as it is written, such as `50%` or `-10GiB`; absent if `max` is a number of bytes. */
   relativeMax?: string;
   grows: boolean;
-  /** True if it uses a disk as it is, or no disk. @default it is a partition */
+  /** True if it uses a whole disk without a partition table, or no disk. @default it is a partition */
   hasNoPartition?: true;
 }
 
@@ -55,7 +55,7 @@ export function wantedVolumesIn(documents: readonly Plain[]): Map<string, Wanted
   return new Map(entries);
 }
 
-/** Returns the size that a volume with a relative limit gets in some free space. A negative limit stays free. */
+/** Returns the size that a volume with a relative limit gets in `free` bytes. `-10GiB` means all but 10 GiB. */
 export function limitWithin({ relativeMax = "" }: WantedVolume, free: number): number {
   const amount = relativeMax.replace(/^-/, "");
   const bytes = amount.endsWith("%") ? (free * Number.parseFloat(amount)) / 100 : bytesIn(amount);

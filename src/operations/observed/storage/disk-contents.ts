@@ -72,12 +72,17 @@ function hasFileSystemLink({ symlinks = [] }: Disk): boolean {
   return symlinks.some((link) => /^\/dev\/disk\/by-(uuid|label)\//.test(link));
 }
 
-/** Returns whether Talos has found nothing on a disk. udev can be ahead of it, for example with the LUKS of a new OSD. */
+/**
+ * Returns whether Talos has recognized nothing on a disk. A format that only udev reports is ignored, because udev can
+ * notice one before Talos does, such as the LUKS of a new Ceph OSD.
+ */
 export function hasNothingKnown({ contents = [] }: SeenDisk): boolean {
   return contents.every((name) => name === unknownFileSystem);
 }
 
-/** The device mapper names a logical volume `<group>-<volume>`, and doubles the hyphens in both parts. */
+/**
+ * Returns the LVM volume groups on a disk, from device mapper names: `<group>-<volume>`, with inner hyphens doubled.
+ */
 function volumeGroupsOn({ dev_path }: Disk, disks: readonly Disk[]): string[] {
   const groups = disks
     .filter((each) => each.dev_path.startsWith("/dev/dm-") && each.secondary_disks?.includes(basename(dev_path)))
@@ -88,15 +93,18 @@ function volumeGroupsOn({ dev_path }: Disk, disks: readonly Disk[]): string[] {
   return [...new Set(groups)];
 }
 
-/** Talos only counts as installed with such a partition: see `metaMatch` in its source. */
+/**
+ * Returns whether a volume is the META partition, without which Talos doesn't count as installed (see its `metaMatch`).
+ */
 function isMeta({ label, format, size, index }: Volume): boolean {
   return Boolean(index) && label === "META" && ["", "talosmeta"].includes(format) && size === 2 ** 20;
 }
 
 /**
- * Talos refuses to wipe a member of an assembled RAID or of an active volume group. Its usual wipe leaves the copies of
- * Ceph's label at 1, 10, 100 and 1,000 GiB, by which Rook still recognizes the disk.
- * @param command returns a line for `talosctl`
+ * Returns the commands that wipe a disk. They remove RAID arrays and LVM volume groups first, because Talos refuses to
+ * wipe their members. A Ceph disk is zeroed, because the usual wipe leaves the copies of Ceph's label at 1, 10, 100 and
+ * 1,000 GiB, by which Rook still recognizes the disk.
+ * @param command turns arguments into a `talosctl` command line
  */
 export function wipeHint(
   { dev_path, transport, arrays, volumeGroups = [], volumes }: SeenDisk,
@@ -120,8 +128,8 @@ export function wipeHint(
 }
 
 /**
- * Returns whether a setting may select a disk only because of its current name. No hint may then offer a wipe, unless
- * the disk has no other selector.
+ * Returns whether a setting may select the wrong disk, because it uses a kernel name such as `/dev/sda`, which can
+ * change. Hints then suggest a stable selector instead of a wipe. False if the disk has no stable selector.
  */
 export function mayBeSwapped(setting: unknown, disk: SeenDisk, disks: readonly SeenDisk[]): boolean {
   const hasOthers = disks.some((each) => each !== disk && isWritable(each) && !each.isBootMedium);

@@ -4,11 +4,11 @@ import type { Disk } from "../../clients/talos-resources.ts";
 import { selects } from "../install-disk.ts";
 
 /**
- * Returns undefined if the result depends on a condition that it cannot decide.
+ * Returns whether a selector matches a disk; undefined if that depends on a condition that is not supported here.
  * @param disk undefined if its properties are unknown
  */
 export function selectorMatches(match: string, disk: Disk | undefined, isSystem: boolean): boolean | undefined {
-  // Parentheses hide their condition, but the other ones can still exclude a disk.
+  // Conditions in parentheses count as undecided, but the other conditions can still exclude a disk.
   const outer = withoutGroups(match.replace(/!\((["'][^"']*["'] in disk\.symlinks)\)/g, "not $1"));
   if (/\|\||\?/.test(outer)) return undefined;
   const results = outer.split("&&").map((term) => holds(term.trim(), disk, isSystem));

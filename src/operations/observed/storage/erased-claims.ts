@@ -12,7 +12,7 @@ import type { SeenDisk } from "./disk-contents.ts";
 
 /** The data that survives when a node's disks are replaced. The system disk never does. */
 export interface Erasure {
-  /** Whether its other disks have survived. For a device of the host, that is unknown. */
+  /** Whether its other disks have survived. Unknown if the VM has a passed-through device, which may be a disk. */
   keepsDisks: boolean | "unknown";
   /** Folders in `/var` that can be on its other disks. */
   mounts: string[];
@@ -20,13 +20,13 @@ export interface Erasure {
   shares: string[];
 }
 
-/** A device of the host can be a disk, and outlives its VM. */
+/** VM settings that pass through a device or a folder of the host, which can hold data and outlives the VM. */
 const hostDevice = /^(hostpci|usb|virtiofs)/;
 
 /** Partitions of Talos that hold no volumes. */
 const bootLabels: readonly string[] = ["EFI", "BIOS", "BOOT", "META", "STATE"];
 
-/** @param configuration machine configuration of the node, of which the result has no secrets */
+/** Returns which folders can survive, from a node's machine configuration. The result contains none of its secrets. */
 export function erasureOf(keepsDisks: Erasure["keepsDisks"], configuration: string): Erasure {
   const documents = documentsOf(configuration);
   const mounts = documents.flatMap((document) => [
@@ -42,7 +42,7 @@ export function erasureOf(keepsDisks: Erasure["keepsDisks"], configuration: stri
   };
 }
 
-/** Returns whether a disk can outlive a lost VM. @param recorded the devices in its record */
+/** Returns whether a disk can outlive a lost VM. @param recorded its devices, as noted in Pulumi's state */
 export function outlivesVm(inputs: VmValues, recorded: readonly string[] = []): boolean {
   return [...deviceEntries(inputs), ...recorded].some((entry) => hostDevice.test(entry));
 }

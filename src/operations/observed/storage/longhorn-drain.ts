@@ -1,6 +1,6 @@
 /**
- * Predicts whether Longhorn allows the drain of a node. It keeps an exhausted disruption budget on every node, and deletes
- * it after a cordon unless a volume needs the node.
+ * Predicts whether Longhorn allows the drain of a node. Longhorn keeps a PodDisruptionBudget that allows no eviction on
+ * every node, and deletes it after a cordon unless a volume needs the node.
  * Source: github.com/longhorn/longhorn-manager, 5ddaa369: controller/instance_manager_controller.go
  * (`canDeleteInstanceManagerPDB`), controller/node_controller.go (`shouldEvictReplica`), datastore/longhorn.go
  * (`ListVolumePDBProtectedHealthyReplicasRO`).
@@ -54,7 +54,7 @@ export function longhornOutlook(state: LonghornState, node: string, others: stri
   const held = volumes.filter((volume) => {
     if (policy === "always-allow") return false;
     if (policy === "block-for-eviction") return replicasOn(volume, [node]).length > 0;
-    // The drain stops the replicas of the volumes that only this node uses.
+    // A replica only keeps running after the drain if another node uses its volume.
     const isUsedElsewhere = (volume.status?.currentNodeID || node) !== node;
     return isLast(volume) && (policy !== "allow-if-replica-is-stopped" || isUsedElsewhere);
   });

@@ -1,6 +1,7 @@
 /**
- * Decides whether a disk can have an OSD of Rook. A purged OSD leaves its label on the disk, Talos can list a disk as empty
- * after Ceph has taken it, and the path in a Deployment can date from an earlier boot. So each OSD needs another disk.
+ * Decides whether a disk can have a Ceph OSD of Rook. No single sign is reliable: a purged OSD leaves its label on the
+ * disk, Talos can list a disk as empty after Ceph has taken it, and the path in a Deployment can date from an earlier
+ * boot. So a disk only counts as free if the node's other disks account for all its OSDs.
  * Source: github.com/rook/rook: pkg/operator/ceph/cluster/osd (labels.go, spec.go), pkg/daemon/ceph/osd (remove.go, volume.go).
  */
 import { basename } from "node:path";
@@ -40,7 +41,7 @@ interface OsdDeployment {
   };
 }
 
-/** Includes stopped OSDs, because only a purge deletes the Deployment. */
+/** Lists the OSDs by their Deployments. That includes stopped OSDs, because only a purge deletes the Deployment. */
 export async function readOsds(kubectl: Kubectl): Promise<Osd[]> {
   const args = ["deployments", "--all-namespaces", "--selector", "app=rook-ceph-osd"];
   const osds = (await listObjects<OsdDeployment>(kubectl, ...args)).map(({ metadata, spec }): Osd => {
@@ -59,7 +60,8 @@ export async function readOsds(kubectl: Kubectl): Promise<Osd[]> {
   const clusters = await listType<{ spec?: { storage?: Storage } }>(kubectl, "cephclusters.ceph.rook.io");
   return osds.map((osd) => {
     const configs = clusters.flatMap(({ spec }) => configsFor(osd.nodes, spec?.storage));
-    // With LVM, the Deployment does not name the metadata device, and the OSD keeps one that has left the CephCluster.
+    // Assume that an LVM OSD has a metadata device, unless encryption explains the LVM. Its Deployment does not name
+    // that device, and the OSD keeps using one that was removed from the CephCluster.
     const isOnlyEncrypted =
       configs.some(({ encryptedDevice }) => encryptedDevice === "true") &&
       !configs.some(({ metadataDevice }) => metadataDevice);
@@ -82,7 +84,7 @@ export function hasCephLabel(disk: SeenDisk): boolean {
  * @param staying disks that the node keeps
  */
 export function possibleOsds(disk: SeenDisk, osds: readonly Osd[], staying: readonly SeenDisk[]): Osd[] {
-  // Talos also lists mapped and logical volumes, which can be on the disk itself.
+  // Don't count mapped and logical volumes, which Talos lists as disks, but which can be on this very disk.
   const volumes = staying
     .filter(({ dev_path }) => !/^\/dev\/(rbd|nbd|loop|dm-)/.test(dev_path))
     .flatMap((each) => each.volumes);

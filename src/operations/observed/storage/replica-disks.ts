@@ -17,7 +17,7 @@ export interface PlacedReplica {
   isFound: boolean;
 }
 
-/** Includes failed replicas, because Longhorn salvages a volume from them. */
+/** Returns the replicas on a node, including failed ones, because Longhorn can salvage a volume from them. */
 export async function readReplicasOn(kubectl: Kubectl, node: string): Promise<PlacedReplica[]> {
   const all = await listType<Replica>(kubectl, "replicas.longhorn.io");
   const replicas = all.filter(({ metadata, spec }) => spec.nodeID === node && !metadata.deletionTimestamp);
@@ -45,7 +45,7 @@ export function possibleReplicas(
   return replicas.filter(({ path, isDevice, isFound }) => {
     if (isDevice) return !isFound || [path, path.replace(/(-part)?\d+$/, "")].some((each) => devices.includes(each));
     if (disk.contents?.length === 0) return false;
-    // The status of a disk stays `Ready` while the node's manager is down.
+    // Also check the mounts, because a Longhorn disk stays `Ready` while longhorn-manager is down on its node.
     const isUnmounted = path.startsWith("/var/mnt/") && !folders.some((each) => `${path}/`.startsWith(`${each}/`));
     return !isFound || isUnmounted;
   });

@@ -16,7 +16,9 @@ export interface SnapshotClass extends KubernetesObject {
   parameters?: { type?: string };
 }
 
-/** Returns the class for a cache or a copy. The default class serves a volume that was created by hand. */
+/**
+ * Returns the StorageClass for a backup's cache or copy of a PVC; undefined (the default class) if its PV is static.
+ */
 export function classBeside(claim: ClaimObject): string | undefined {
   return isStatic(claim) ? undefined : claim.spec.storageClassName;
 }

@@ -1,5 +1,5 @@
 /**
- * The nodes on which Kubernetes can use a volume, whatever its driver. Pure functions.
+ * Decides which nodes match the node affinity of a PersistentVolume, whatever its driver. Pure functions.
  * Source: k8s.io/component-helpers, storage/volume/helpers.go (`CheckNodeAffinity`) and scheduling/corev1/nodeaffinity.
  */
 import type { Requirement, VolumeObject } from "../../clients/objects.ts";
@@ -19,11 +19,16 @@ export interface RestrictedVolume {
 export interface LabeledNode {
   name: string;
   labels: Readonly<Record<string, string>>;
-  /** For a node that has not joined: keys that a driver may still set. @default none */
+  /**
+   * For a node that has not joined: label keys that a CSI driver may still set, and that count as matching.
+   * @default none
+   */
   unknownLabels?: readonly string[];
 }
 
-/** Kubernetes only compares the labels of a node with a volume, so every node meets `matchFields`. */
+/**
+ * Returns whether a node matches an affinity. As in Kubernetes, only labels count, so every node meets `matchFields`.
+ */
 export function canUse(node: LabeledNode, { nodeSelectorTerms = [] }: Affinity): boolean {
   return nodeSelectorTerms.some(
     ({ matchExpressions = [], matchFields = [] }) =>

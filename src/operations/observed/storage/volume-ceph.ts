@@ -41,10 +41,10 @@ const guide = "docs/volumes.md#ceph";
 /** Time in which a new node gets its OSDs. */
 const preparationMs = 1_200_000;
 
-/** Stands for all CSI drivers of Rook. */
+/** Made-up driver name that stands for all CSI drivers of Rook. */
 export const cephDriver = "ceph.rook.io";
 
-/** Subjects of {@link Spread}. */
+/** Names for the kinds of data in Ceph, as values of {@link Spread.subject}. */
 export const cephSubjects = { monitors: "the monitors' data", pool: (name: string): string => `the pool ${name}` };
 
 export function cephTolerations(spec: CephCluster["spec"]): Toleration[] {
@@ -58,8 +58,8 @@ export function isCephDriver(driver: string): boolean {
 
 export async function readCeph(kubectl: Kubectl, volumes: UsedVolume[], nodes: StorageNode[]): Promise<VolumeCopies> {
   const all = await listType<CephCluster>(kubectl, "cephclusters.ceph.rook.io");
-  // The ID of a cluster is its namespace, except for RADOS namespaces and subvolume groups. A driver without a
-  // prefix can belong to a Ceph cluster without Rook.
+  // Match by `clusterID`, which is the cluster's namespace, except for RADOS namespaces and subvolume groups. Without a
+  // match, assume all clusters, unless the driver lacks Rook's prefix, and so can belong to a Ceph without Rook.
   const clustersOf = ({ driver, attributes }: UsedVolume): CephCluster[] => {
     const named = all.filter(({ metadata }) => metadata.namespace === attributes.clusterID);
     return named.length > 0 || /^\w+\.csi\./.test(driver) ? named : all;
@@ -155,7 +155,7 @@ function poolsOf(report: Report, owners: PoolOwner[], osds: DaemonCopy[], volume
         holdingOf(pool, users, `the ${kind} ${metadata.namespace}/${metadata.name}`, cephSubjects.pool(metadata.name)),
       );
   });
-  // A pool that was created in Ceph itself can have a single copy.
+  // Assume a single copy for the remaining volumes, whose pool can have been created in Ceph itself, without Rook.
   const covered = new Set(holdings.flatMap((holding) => holding.volumes));
   const others = volumes.filter(({ label }) => !covered.has(label));
   return others.length > 0 ? [...holdings, holdingOf({}, others, "")] : holdings;
@@ -173,14 +173,15 @@ function poolHarm({ cluster, isOld }: Report, pool: PoolSpec, osds: Copy[], lost
   const left = osds.filter((copy) => !missing.includes(copy));
   const spare = erasureCoded?.codingChunks || (replicated?.size ?? 1) - 1;
   const what = "OSDs of Ceph that can have the last copy of data of";
-  // With two of three copies missing, Ceph blocks all reads and writes.
+  // Allow at most one missing copy, because Ceph blocks all reads and writes with two of three missing.
   if (count(missing) > Math.min(1, spare) || count(left) < (erasureCoded?.dataChunks || 1)) {
     const nodes = [...new Set(missing.flatMap(({ node }) => node || []))].sort().join(", ");
     return { what, hint: `move the data off the OSDs of ${nodes}, and purge them: ${guide}` };
   }
   if (isOld) return { what, hint: `${uncheckedReason(cluster)}, so ${newReportHint(cluster)}: ${guide}` };
   const { details = {} } = cluster.status?.ceph ?? {};
-  // OSDs that are down explain degraded data, and no longer serve any. Those of a node that is not ready can still run.
+  // Ignore `PG_DEGRADED` if Ceph reports OSDs as down and the lost OSDs are unusable already. Ceph's report is needed,
+  // because OSDs on a node that is not ready can still run.
   const areDown = "OSD_DOWN" in details && !lost.some((copy) => copy.isUsable);
   const codes = ["PG_AVAILABILITY", "OBJECT_UNFOUND", ...(areDown ? [] : ["PG_DEGRADED"])];
   const problem = dataErrorCodes(cluster)[0] ?? codes.find((code) => code in details);
@@ -194,14 +195,14 @@ function poolSpread({ cluster, nodes, newNodes }: Report, pool: PoolSpec, osds: 
   const size = (erasureCoded?.dataChunks ?? 0) + (erasureCoded?.codingChunks ?? 0) || (replicated?.size ?? 1);
   const byZone = failureDomain === "zone";
   const domains = new Set(osds.map(({ node }) => (byZone && nodes.find(({ name }) => name === node)?.zone) || node));
-  // Ceph can use another failure domain than the pool names, so only its report shows that some are missing.
+  // Ceph can use another failure domain than the pool names, so only require the full size if it reports degraded data.
   const isDegraded = "PG_DEGRADED" in (cluster.status?.ceph?.details ?? {});
   const wanted = failureDomain === "osd" ? 1 : isDegraded ? size : Math.min(size, domains.size);
-  // OSDs in volumes can run on any node.
+  // OSDs in PVCs have an empty node name, and can run on any node.
   return { ...spreadOf(cluster.spec, subject, wanted), byZone, nodes: domains.has("") ? undefined : newNodes };
 }
 
-/** Ceph stays degraded without all copies, and Rook then blocks the drains of the other nodes. */
+/** `least` equals `wanted`: Ceph stays degraded without all copies, and Rook then blocks the drains of other nodes. */
 function spreadOf(spec: CephCluster["spec"], subject: string, wanted: number): Spread {
   return { storage: "Ceph", unit: "copies", subject, wanted, least: wanted, tolerations: cephTolerations(spec) };
 }

@@ -21,7 +21,10 @@ import {
 /** Drivers of file shares, whose server can run in the cluster. */
 const shareDrivers: readonly string[] = ["nfs", "nfs.csi.k8s.io", "smb.csi.k8s.io"];
 
-/** Drivers whose data is on the hypervisor or on a server. A pod gets this list, so a new order restarts it. */
+/**
+ * Drivers whose data is on the hypervisor or on a server. Keep the order: a pod's spec contains this list, so any
+ * change restarts that pod.
+ */
 export const remoteDrivers: readonly string[] = [
   ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", "nfs.csi.k8s.io", "smb.csi.k8s.io"],
   ...["csi.san.synology.com", "csi.truenas.io", "csi.trident.qnap.io", "csi.trident.netapp.io", "csi.hpe.com"],
@@ -182,7 +185,8 @@ function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopie
   const node = pinnedNode(spec, nodes);
   if (node === undefined) return { holdings: [], unlocated: [volume] };
   const path = (spec.local ?? spec.hostPath)?.path;
-  // Another folder can be one that only the kubelet sees, or that it creates for the first pod.
+  // Only treat a missing folder as proof of data loss if a provisioner has created it for this PV, or if it is a local
+  // volume in /var/mnt. Other folders can be visible only to the kubelet, or be created for the first pod.
   const mustExist = path?.includes(`/${volume.handle}`)
     ? volume.handle.startsWith("pvc-")
     : spec.local?.path?.startsWith("/var/mnt/");
@@ -203,7 +207,7 @@ function pinnedNode({ nodeAffinity, local }: VolumeObject["spec"], nodes: readon
           if (operator !== "In" || value === undefined || more.length > 0) return [];
           if (nodes.some(({ name }) => name === value)) return value;
           const matching = nodes.filter(({ labels }) => labels[key] === value);
-          // A storage class of OpenEBS can choose any label.
+          // For a local volume, any label that matches one node counts, because an OpenEBS storage class can choose it.
           const isUnique = local !== undefined && matching.length === 1;
           if (!isUnique && !/(hostname|node(name|id)?|^metadata\.name)$/i.test(key)) return [];
           return matching.length > 1 ? [] : (matching[0]?.name ?? value);

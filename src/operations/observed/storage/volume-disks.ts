@@ -16,7 +16,10 @@ import { selectorMatches } from "./disk-selector.ts";
 
 const defaultMinBytes = 100 * 2 ** 20;
 
-/** Checks the volumes for which a configuration makes a running node search a disk. @throws Error if it does not answer */
+/**
+ * Returns why the new or changed volumes in a running node's next configuration would endanger data on its disks.
+ * @throws Error if the node does not answer
+ */
 export async function newVolumeProblem(
   node: NodeAddress,
   running: string,
@@ -38,7 +41,7 @@ export async function newVolumeProblem(
   );
 }
 
-/** Finds a disk of proxmox-csi that Talos would take: one without a file system, as a new or a raw volume is. */
+/** Reports a pod's disk from proxmox-csi that Talos could use for a volume, because it has no file system (yet). */
 export function podVolumeProblem(volumes: readonly WantedVolume[], disks: readonly SeenDisk[]): string | undefined {
   const ofPods = disks.filter(({ wwid }) => wwid?.startsWith(`naa.${podVolumeWwn()}`));
   for (const { name, label, match, min, hasNoPartition } of volumes) {
@@ -68,9 +71,10 @@ export function otherDiskProblem(
   for (const { name, label, match, hasNoPartition } of volumes) {
     const old = before.get(label);
     if (!hasNoPartition || !old?.hasNoPartition) continue;
-    // If several disks match, the volume has failed.
+    // Only a single matching disk can have the data, because the volume fails if several match.
     const [disk, ...others] = disks.filter((each) => selectorMatches(old.match, each, false));
-    // After a swap of names, the volume's data is on another disk than the one that has its name.
+    // Allow replacing a kernel name with a selector for a disk that has files: after a swap of names, the data is no
+    // longer on the disk with the old name.
     if (hasKernelName(old.match) && disks.some((each) => hasFiles(each) && selectorMatches(match, each, false)))
       continue;
     if (disk && hasFiles(disk) && others.length === 0 && selectorMatches(match, disk, false) === false)
@@ -109,8 +113,9 @@ export function overwriteProblem(
 }
 
 /**
- * Checks a machine before its installation, after which Talos activates old LVM volumes and no longer wipes their disk.
- * A volume without any matching disk passes, because the installed system can have further drivers.
+ * Reports a volume that has no room, because old data fills its disks. This must run before the installation, after
+ * which Talos activates old LVM volumes and no longer wipes their disk. A volume without any matching disk passes,
+ * because the installed system can have further drivers.
  * @param system the disk that will have Talos
  */
 export function usedDiskProblem(
@@ -161,7 +166,7 @@ function exists(label: string, disks: readonly SeenDisk[]): boolean {
   return disks.some(({ volumes }) => volumes.some((volume) => volume.label === label));
 }
 
-/** Returns an upper limit, because the free space can be in several parts. */
+/** Returns the free space of a disk. A new partition may get less, because that space can be in several parts. */
 function freeBytes({ size, volumes }: SeenDisk): number {
   if (volumes.some(({ format, index }) => !index && format && format !== "gpt")) return 0;
   return volumes.reduce((free, volume) => free - (volume.index ? volume.size : 0), size);

@@ -58,7 +58,10 @@ export interface Replica {
   };
 }
 
-/** @param handles of all PersistentVolumes, including those that are being deleted */
+/**
+ * Returns the nodes with replicas of each Longhorn volume.
+ * @param handles volume handles of all PersistentVolumes, including those that are being deleted
+ */
 export async function readLonghorn(
   kubectl: Kubectl,
   volumes: UsedVolume[],
@@ -88,7 +91,7 @@ export async function readLonghorn(
         ? undefined
         : { ...onlyCopy, hint: hintFor(lost, own[0]?.metadata.namespace ?? "") };
     const spread = spreads.get(name);
-    // With a soft anti-affinity, one node is enough.
+    // Two replicas on one node show that the anti-affinity is soft, so no number of nodes is required.
     const usable = copies.flatMap(({ node, isUsable }) => (isUsable ? node : []));
     if (spread && new Set(usable).size < usable.length) spread.least = 0;
     return { driver: longhornDriver, volumes: [label], copies, harmOf, spread };
@@ -109,14 +112,17 @@ function spreadsOf(volumes: LonghornVolume[], found: LonghornNode[], daemons: Wo
   };
   return new Map(
     volumes.map(({ metadata: { name }, spec, status }) => {
-      // Longhorn blocks the drain of the node with the last replica of a volume in use.
+      // A volume in use needs two replicas, because Longhorn blocks the drain of the node with the last one.
       const least = status?.robustness === "healthy" || status?.robustness === "degraded" ? 2 : 0;
       return [name, { ...common, subject: name, wanted: spec?.numberOfReplicas ?? 1, least }];
     }),
   );
 }
 
-/** Returns the UUIDs of the disks that work. Replicas of a detached volume stay healthy after their disk is lost. */
+/**
+ * Returns the UUIDs of the disks that work. The replicas can't show that: those of a detached volume stay healthy after
+ * their disk is lost.
+ */
 function readableDisks(found: LonghornNode[], nodes: StorageNode[]): Set<string> {
   const ready = new Set(nodes.flatMap((node) => (node.isReady ? node.name : [])));
   const disks = found.flatMap(({ metadata, status }) =>
@@ -126,7 +132,7 @@ function readableDisks(found: LonghornNode[], nodes: StorageNode[]): Set<string>
 }
 
 function copiesOf(replicas: Replica[], disks: ReadonlySet<string>): Copy[] {
-  // Replicas only become healthy when their volume is attached for the first time.
+  // Replicas only become healthy at the first attachment. Before that, the volume is empty, and any replica will do.
   const isEmpty = replicas.every(({ spec }) => !spec.healthyAt && !spec.lastHealthyAt && !spec.failedAt);
   return replicas.flatMap(({ spec }) => {
     const { nodeID: node, diskID = "", diskPath: path, dataDirectoryName: name, dataEngine } = spec;

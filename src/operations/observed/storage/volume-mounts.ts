@@ -11,7 +11,7 @@ import { listAt } from "../../../talos/config/patches/stack-patches.ts";
 import { parseResources, type TalosResource } from "../../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl, Volume } from "../../clients/talosctl.ts";
 
-/** Disks by the folder in which they are mounted. */
+/** The kind of disk (system or data) behind each mounted folder. */
 export type Mounts = Record<string, "system" | "data">;
 
 type Client = Pick<Talosctl, "call">;
@@ -21,8 +21,9 @@ const quick = { timeoutSeconds: 10 };
 type VolumeStatus = TalosResource<"volumestatus">;
 
 /**
- * Returns the folders of user volumes with a key that depends on a random value in STATE. Another key proves nothing,
- * because Talos only adds it to the volume at the next boot. Source: internal/pkg/encryption (`syncKeys`, keys/salted.go).
+ * Returns the folders of encrypted user volumes that have a key with `lockToState`, which is lost with the STATE
+ * partition. A second key in the configuration doesn't make a volume safe, because Talos only adds it at the next boot.
+ * Source: internal/pkg/encryption (`syncKeys`, keys/salted.go).
  */
 export function lockedFolders(configuration: string): string[] {
   return documentsOf(configuration).flatMap(({ kind, name, encryption }) =>
@@ -79,7 +80,8 @@ export async function readUnmounted(
     const [point] = /^\/var\/mnt\/[^/]+/.exec(folder) ?? [];
     return point && ![...points.keys()].some((each) => isIn(each, folder)) ? point : [];
   });
-  // A volume that has left the configuration keeps its file system, which need not have its name.
+  // A file system that no configured volume uses can belong to a removed volume of any name. If there is one, every
+  // undeclared folder counts as unmounted.
   const isUnused = ({ format, label, disk }: Volume): boolean =>
     /^(xfs|ext|btrfs|luks)/.test(format) &&
     label !== "BOOT" &&
@@ -135,7 +137,9 @@ async function readMountedStatuses(
   return volumes.map((each) => ({ ...each, isMounted: each.spec.phase === "ready" && mounted.has(each.metadata.id) }));
 }
 
-/** Returns the last error of the controller. It can name another volume, because one failure stops the later mounts. */
+/**
+ * Returns the last error of Talos' mount controller. It can name another volume: one failure stops the later mounts.
+ */
 async function readMountError(node: NodeAddress, talosctl: Client): Promise<string | undefined> {
   const { stdout = "" } = (await optionalDetail(talosctl.call(node, ["logs", "controller-runtime"], quick))) ?? {};
   const errors = stdout.matchAll(/controller failed .*"block\.MountController".*"error": ?"((?:[^"\\]|\\.)*)"/g);

@@ -30,8 +30,8 @@ export async function onOtherServers(
 }
 
 /**
- * Locates the data of file shares whose server runs in the cluster. A server with a PVC needs nothing, because that volume
- * is checked itself. Any other keeps the files on its node.
+ * Locates the data of file shares whose server runs in the cluster. A server pod with a PVC is skipped, because that
+ * PVC is checked like any other. A server pod without one is assumed to keep the files on its node.
  */
 export async function onOwnServers(
   kubectl: Kubectl,
@@ -80,11 +80,11 @@ function addressesOf({ spec = {}, status }: ServiceObject): string[] {
 function serversOf({ attributes }: UsedVolume, ceph: CephClusters): string[] {
   const named = Object.entries(attributes).flatMap(([key, value]) => {
     if (/^((nfs|smb)?server|(target)?portals?)$/i.test(key)) return value.split(",");
-    // Without slashes, these can be the name of a protocol or of a disk.
+    // Only accept values with `//`. Others can be the name of a protocol or of a disk.
     return /^(transports?|source)$/.test(key) && /^(\w+:)?\/\//.test(value) ? value.split(",") : [];
   });
   const monitors = ceph.flatMap(({ clusterID, monitors }) => (clusterID === attributes.clusterID ? monitors : []));
-  // A list can be JSON.
+  // Strip brackets and quotes, because a list of servers can be written as JSON.
   return [...named, ...monitors].map((each) => each.replace(/\s|\["|"\]|\[\]|"/g, "")).filter(Boolean);
 }
 

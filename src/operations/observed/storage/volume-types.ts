@@ -13,7 +13,9 @@ export interface Copy {
   isUsable: boolean;
 }
 
-/** Data whose copies are on nodes: a volume, a pool, or what a storage needs to run. */
+/**
+ * A unit of data with copies on nodes: a volume, a pool, or data that a storage system needs, such as Ceph's monitors.
+ */
 export interface Holding {
   driver: string;
   /** Volumes that depend on it, by their {@link UsedVolume.label}. */
@@ -23,7 +25,7 @@ export interface Holding {
   harmOf: (lost: Copy[]) => Harm | undefined;
   /** The Ceph cluster on whose report {@link harmOf} rests. @default it only rests on the copies */
   reportedBy?: CephCluster;
-  /** @default the data stays on its node */
+  /** How the storage system distributes the copies. @default the data stays on its node */
   spread?: Spread;
 }
 
@@ -45,16 +47,16 @@ export interface Spread {
   least: number;
   /** Whether the nodes must also be in different zones. @default false */
   byZone?: boolean;
-  /** Nodes of Kubernetes that can get a copy, if they have none. @default all */
+  /** Nodes that can get a new copy. @default all */
   nodes?: string[];
   /** Tolerations of the storage's pods. */
   tolerations: Toleration[];
-  /** Setting that lowers the number of copies. @default lowering it is not enough */
+  /** Name of the setting that lowers the number of copies, for hints. @default hints don't suggest that */
   lowering?: string;
 }
 
 export interface Harm {
-  /** What the node has; the names of the volumes follow it: `the only copy of the volumes of`. */
+  /** Describes the data at risk, and is followed by the volumes' names: `the only copy of the volumes of`. */
   what: string;
   hint: string;
 }
@@ -72,7 +74,7 @@ export interface UsedVolume {
 
 export interface VolumeCopies {
   holdings: Holding[];
-  /** Volumes whose data can be on any node. */
+  /** Volumes whose location is unknown, so that their data can be on any node. */
   unlocated: UsedVolume[];
 }
 
