@@ -1,15 +1,19 @@
 /**
- * Records of the deployed add-ons. These are outputs of `PlatformAddons`, because a refresh overwrites the inputs
- * and outputs of Kubernetes resources with what it finds, and drops a Helm release whose records are gone.
+ * Orrery's own records of how each add-on was deployed. The Pulumi state has them as outputs of the component
+ * `PlatformAddons`, because a refresh overwrites the inputs and outputs of Kubernetes resources with what it finds, and
+ * drops a Helm release whose records are gone.
  */
 import { createHmac } from "node:crypto";
 
 export interface AddonRecord {
   /** Chart values that existing data depends on, by their paths with dots. @default none */
   fixed?: Record<string, unknown>;
-  /** Only for an add-on that can have another one. */
+  /** Only recorded for an add-on whose namespace can be changed. */
   namespace?: string;
-  /** Only for a chart that Pulumi delivers to the stack's own cluster. */
+  /**
+   * How the chart is installed, such as `direct` or `argocd`. Only for a chart that Pulumi delivers to the stack's own
+   * cluster.
+   */
   delivery?: string;
 }
 
@@ -28,7 +32,10 @@ type DownstreamRecord = Partial<Record<(typeof fixedDownstreamKeys)[number], unk
 export interface AddonRecords {
   /** By add-on, or by `<cluster>/<add-on>` in a downstream cluster. */
   addons: Record<string, AddonRecord>;
-  /** Chart values with the same keys, in which secrets are still references. They stand in for a dropped resource. */
+  /**
+   * Chart values with the same keys as `addons`, in which secrets are still references. They are used if a refresh has
+   * dropped the add-on's resource from the state.
+   */
   values: Record<string, Record<string, unknown>>;
   /** By `<namespace>/<name>` of the Secret. */
   keys: Record<string, KeyRecord>;
@@ -36,7 +43,9 @@ export interface AddonRecords {
   downstream: Record<string, DownstreamRecord>;
 }
 
-/** The outputs. Those that are secret have JSON, because Pulumi drops empty values from objects. */
+/**
+ * The records as component outputs. The secret outputs are JSON text, because Pulumi drops empty values from objects.
+ */
 export interface RecordOutputs<Secret = string> {
   addonRecords?: AddonRecords["addons"];
   addonValues?: Secret;

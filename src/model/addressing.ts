@@ -1,8 +1,8 @@
-/** Calculates addresses, IDs and numbers from a cluster's ID and a node's suffix. */
+/** Calculates addresses, IDs and numbers from a cluster's ID and a node's suffix (its number in the cluster). */
 import type { AddressPlan, NodePlan, Subnet } from "./facts.ts";
 import { contains, familyOf, nthAddress, parseRange } from "./ranges.ts";
 
-/** Results of {@link addressInRange}: a plan needs the same addresses in several places. */
+/** Caches the results of {@link addressInRange}, because a plan needs the same addresses in several places. */
 const addresses = new Map<string, string>();
 
 /**
@@ -77,7 +77,10 @@ export function macAddress(clusterId: number, suffix: number): string {
 
 export const additionalMacPrefix = "02:24:";
 
-/** MAC address of an additional network device: a local one with the number of the device, from 1 on, and the digits of the VM ID. */
+/**
+ * MAC address of an additional network device: a locally administered address with the device's number, from 1 on, and
+ * the digits of the VM ID.
+ */
 export function additionalMacAddress(clusterId: number, suffix: number, device: number): string {
   return `${additionalMacPrefix}${String(device).padStart(2, "0")}:${vmDigits(clusterId, suffix)}`;
 }

@@ -1,4 +1,4 @@
-/** Prints edits of a stack file so that the user can paste them. */
+/** Prints answers: edits of a stack file that resolve a problem, in a form that the user can paste. */
 import { join } from "node:path";
 import { isMap } from "yaml";
 import { readYamlFile } from "../config/check-file.ts";
@@ -33,10 +33,10 @@ interface Block {
 }
 
 /**
- * Returns a heading, and the indented YAML to paste. YAML forbids a second key of the same name, so the heading names the
- * deepest key that the user's file already has, and the lines start below it.
+ * Returns a heading, and the indented YAML to paste. YAML forbids a second key of the same name, so the heading names
+ * the deepest key that the user's file already has, and the lines start below it.
  * @param purpose completes "to ...": `enable it`
- * @param stack @default the one that hints are about
+ * @param stack @default the stack that this run's hints refer to (`hintedStack`)
  */
 export function answerLines(purpose: string, answer: Answer, stack: string = hintedStack()): string[] {
   const { note, setShared } = answer;

@@ -1,4 +1,7 @@
-/** Nodes that run the Talos system of a new release while their cluster keeps the previous one. Pure functions. */
+/**
+ * Canaries are nodes that already run the Talos image of a new release (a named set of Talos and Kubernetes versions),
+ * while the rest of their cluster keeps the previous release. Pure functions.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Release } from "../config/index.ts";
 
@@ -11,7 +14,7 @@ export interface Canaries {
 export interface DeployedCanaries extends Canaries {
   /** Installers with their digests, by node. @default unknown */
   installers?: Record<string, string>;
-  /** True if an `up` has begun to upgrade or return canaries, and has not succeeded. @default false */
+  /** True if an `up` has begun to upgrade or roll back canaries, and has not succeeded. @default false */
   isUnfinished?: true;
 }
 
@@ -25,7 +28,10 @@ export function unfinished(canaries: DeployedCanaries | undefined): DeployedCana
   return canaries && { ...canaries, isUnfinished: true };
 }
 
-/** Combines the records from the start of the last `up`, and from the end of the last successful one. */
+/**
+ * Combines the canaries that the state has stored at the start of the last `up` and at the end of the last successful
+ * `up`. If they differ, the result is marked as unfinished.
+ */
 export function deployedCanaries(
   started?: DeployedCanaries,
   finished?: DeployedCanaries,

@@ -8,11 +8,13 @@ export interface ChartObject {
   name: string;
 }
 
-/** A release of Argo CD, Flux or Sveltos whose upgrade can delete claims, because it was not fully checked. */
+/**
+ * A chart that Argo CD, Flux or Sveltos installs, and whose upgrade can delete PVCs, because it was not fully checked.
+ */
 export interface UncheckedRelease {
   name: string;
   namespace: string;
-  /** @default it is not delivered by Argo CD */
+  /** Name of its Argo CD Application. @default Argo CD does not install it */
   application?: string;
   /** Name of its downstream cluster. @default the stack's own cluster */
   cluster?: string;

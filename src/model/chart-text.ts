@@ -43,12 +43,12 @@ export function chartTexts(releases: readonly ReleaseChanges[], withFields: bool
   });
 }
 
-/** Returns false if the objects of a chart are unknown. */
+/** Returns false if a skipped check has left the objects of a chart unknown, so that there is nothing to show. */
 export function hasChartText({ objects, unchecked }: ReleaseChanges): boolean {
   return objects.length > 0 || unchecked.length === 0;
 }
 
-/** @param option how the user requests the fields */
+/** @param option the flag or variable that shows old and new values, for the hint in the last line */
 export function chartLines(releases: readonly ReleaseChanges[], withFields: boolean, option?: string): string[] {
   const hasFields = releases.some(({ objects }) => objects.some(({ fields }) => fields.length > 0));
   return [
@@ -116,7 +116,7 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
 
   const objects = release.objects.toSorted((a, b) => rankOf(a) - rankOf(b) || title(a).localeCompare(title(b), "en"));
   const relabeled = objects.filter(({ onlyVersionLabels }) => onlyVersionLabels);
-  // The schemas of CRDs have many fields, which would hide the changes of workloads.
+  // The schemas of CRDs have many fields, which would hide the changes of workloads, so CRDs are listed apart.
   const definitions = objects.filter(isChangedDefinition);
   const others = objects.filter((object) => !object.onlyVersionLabels && !isChangedDefinition(object));
   const changed = (action: ObjectChange["action"], candidates = others): string[] => {
@@ -137,7 +137,7 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
     ...section("! renew", generated.sort(), true),
     ...section("! restart", restarts.map(title).sort()),
     ...images,
-    // The complete list of new objects would push the changed workloads down.
+    // In the full view, updates come first, because the complete list of new objects would push them down.
     ...(withFields ? [...changed("update"), ...changed("create")] : [...changed("create"), ...changed("update")]),
     ...(withFields || definitions.length < 2
       ? changed("update", definitions)
@@ -166,7 +166,7 @@ function remarkOn({ action, fields }: ObjectChange, withFields: boolean): string
   if (action === "keep") return ": leaves the chart, and stays in the cluster";
   if (withFields || fields.length === 0) return "";
   const paths = fields.map(({ path }) => shortPath(path));
-  // Nearly every object of a new version has new labels.
+  // Nearly every object of a new version has new labels, so they are only named if nothing else changes.
   const others = paths.filter((path) => path !== "labels");
   return `: ${limited([...new Set(others.length > 0 ? others : paths)], 3).join(", ")}`;
 }
@@ -190,7 +190,7 @@ function limited(texts: string[], most: number): string[] {
   return truncateList(texts, most, { keep: most - 1 });
 }
 
-/** A name in a chart must not add lines or commands for the terminal. */
+/** Escapes control characters, because a name in a chart must not add lines or commands for the terminal. */
 function oneLine(text: string): string {
   return printable(text).replaceAll("\n", "\\n");
 }

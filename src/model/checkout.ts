@@ -1,4 +1,7 @@
-/** The version of Orrery, the commit and the files of the site from which a stack was deployed. */
+/**
+ * The version of Orrery, the commit and the files of the site (the user's project folder) from which a stack was
+ * deployed. The state stores them, so that a later run can tell whether its checkout is older.
+ */
 import { types } from "./resource-types.ts";
 
 export interface Commit {
@@ -15,7 +18,7 @@ export interface Commit {
 export interface SiteCommit extends Commit {
   /** Newest commit that it shares with the default branch. @default the clone has no default branch */
   base?: string;
-  /** Files that its branch has changed since `base`, and their hash. Only a record without `content` has them. */
+  /** Files that its branch has changed since `base`, and their hash. Only set if the `Checkout` has no `content`. */
   changes?: { files: string[]; hash: string };
   /** Whether tracked files of the site had changes that were not committed. */
   isDirty: boolean;
@@ -23,7 +26,7 @@ export interface SiteCommit extends Commit {
 
 /** The parts of a file that have changed since the default branch. They survive a rebase or a squash. */
 export interface FileEdits {
-  /** Last commit of the default branch that has changed the file, or for a new file, any last one. */
+  /** Last commit of the default branch that has changed the file, or its last commit if the file is new. */
   base: string;
   /** Keys of settings in a stack file, and ranges of lines in other files. */
   paths: string[][];
@@ -68,7 +71,7 @@ export interface Checkout {
   version: string;
   /** @default the site is not in Git */
   commit?: SiteCommit;
-  /** @default the site is not in Git, or its record only has the commit */
+  /** @default the site is not in Git, or the state only has the commit */
   content?: DeployedContent;
 }
 
@@ -82,7 +85,7 @@ export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {
 /**
  * Returns the checkout of the last `up`, if the state has one. It is stored in the outputs of components,
  * because a stack output would make each commit show up as a change. `TalosCluster` records it at the start of an `up`,
- * and the deletion guard at the end.
+ * and the deletion guard (the component that decides whether a stack may be destroyed) at the end.
  */
 export function storedCheckout(
   resources: readonly { type: string; outputs?: Record<string, unknown> }[],

@@ -1,4 +1,6 @@
-/** Returns the current time for computing the ages of objects and backups. The lab has its own clock. */
+/**
+ * Returns the current time for computing the ages of objects and backups. Orrery's simulated lab can set another time.
+ */
 export function clusterTimeMs(): number {
   return Date.parse(process.env.ORRERY_LAB_TIME ?? "") || Date.now();
 }

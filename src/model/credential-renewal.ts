@@ -1,5 +1,8 @@
-/** The Talos provider renews the certificates of the kubeconfig and the talosconfig in every `up` of their last days. */
+/**
+ * The Talos provider renews the certificates of the kubeconfig and the talosconfig in any `up` this many days or less
+ * before they expire.
+ */
 export const renewalDays = 30;
 
-/** `status` and `drift` announce the end of these certificates this many days ahead. */
+/** `status` and `drift` announce the expiry of these certificates this many days ahead. */
 export const noticeDays = 60;

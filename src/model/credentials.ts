@@ -1,4 +1,7 @@
-/** A missing credential must not become an empty text: tools then report misleading errors, or use their defaults. */
+/**
+ * Thrown for a missing credential. With an empty text in its place, tools would report misleading errors, or use their
+ * defaults.
+ */
 
 export class MissingCredential extends Error {}
 

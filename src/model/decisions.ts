@@ -1,4 +1,7 @@
-/** A risk that Orrery cannot fix without asking, because the fix replaces machines, moves data, cuts traffic or locks someone out. */
+/**
+ * A decision is a risk that the user must fix or accept in the stack file before the next `up`. Orrery cannot fix it
+ * without asking, because the fix replaces machines, moves data, cuts traffic or locks someone out.
+ */
 import { type Answer, answerLines, describeAnswer, openedKeys } from "./answers.ts";
 
 export type { Answer };
@@ -6,13 +9,13 @@ export type { Answer };
 export interface Decision {
   /** The exposure, and who can use it: `the machines of downstream clusters have no firewall`. */
   risk: string;
-  /** A text if no lines in a stack file fix it: `delete the VM`. */
+  /** The edit of the stack file that removes the risk, or an instruction if no edit does: `delete the VM`. */
   fix: Answer | string;
-  /** Its settings must be listed in src/config/overrides.ts. */
+  /** The edit that accepts the risk. Its settings must be listed in src/config/overrides.ts. */
   accept: Answer;
 }
 
-/** Lists decisions with the lines for either answer; empty if there are none. */
+/** Lists decisions with the lines that fix or accept each risk; empty if there are none. */
 export function describeDecisions(stack: string, decisions: readonly Decision[]): string {
   if (decisions.length === 0) return "";
   const keys = decisions.flatMap(({ fix, accept }) => [

@@ -1,4 +1,7 @@
-/** Reads the Talos version from objects of Cluster API. Their `talosVersion` only selects the form of the configuration. */
+/**
+ * Reads the Talos version from objects of Cluster API. Their `talosVersion` only selects the format of the machine
+ * configuration.
+ */
 import { minorOf } from "../config/compatibility.ts";
 
 /** The specification of a TalosConfig. */

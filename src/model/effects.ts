@@ -127,9 +127,9 @@ export function effectsOfUpgrade(upgrade: PlannedUpgrade): Effect[] {
   ];
 }
 
-/** The data of a warning that the Orrery CLI acts on. */
+/** Machine-readable data that accompanies a warning, so that the Orrery CLI need not parse its text. */
 export interface Meaning {
-  /** They apply to each of `nodes`, or else to the stack. @default none */
+  /** The effects that the warning announces. They apply to each of `nodes`, or else to the stack. @default none */
   effects?: readonly EffectKind[];
   /** Set it with {@link meaningOf}, which adds its effects. @default the warning is not from a guard */
   verdict?: ReportedVerdict;

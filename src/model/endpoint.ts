@@ -11,7 +11,10 @@ export function endpointIn(kubeconfig: KubeconfigText): string | undefined {
   return kubeconfig.match(server)?.[2];
 }
 
-/** Returns a kubeconfig of Talos with another endpoint. The provider only fetches a new one when the certificate expires. */
+/**
+ * Returns a kubeconfig of Talos with another endpoint. This edits the text, because the Talos provider only fetches a
+ * new kubeconfig when the certificate expires.
+ */
 export function withEndpoint(kubeconfig: KubeconfigText, endpoint: string | undefined): string {
   return endpoint ? kubeconfig.replace(server, `$1${endpoint}`) : kubeconfig;
 }

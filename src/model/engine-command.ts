@@ -5,7 +5,7 @@
 import { flagValue, isTrue, pulumiArguments, type Verb } from "./pulumi-arguments.ts";
 import { everyResource, type Selection, selectionIn } from "./selection.ts";
 
-/** Begins the user agent of Orrery's own calls. */
+/** Prefix of `--exec-agent` when the Orrery CLI starts Pulumi. */
 export const ownAgent = "orrery/";
 
 export interface EngineCommand {
@@ -13,7 +13,10 @@ export interface EngineCommand {
   verb?: Verb;
   /** `script` is the Automation API. @default unknown */
   caller?: "user" | "script" | "orrery";
-  /** The user's selection. Orrery's commands have checked their own. */
+  /**
+   * The resources that the user has selected, such as with `--target`. For Orrery's commands, which check their own
+   * selection, it is all resources.
+   */
   selection: Selection;
   refreshes: boolean;
   savesPlan: boolean;
@@ -21,7 +24,7 @@ export interface EngineCommand {
   continuesOnError: boolean;
 }
 
-/** @param args @default only the variables are known */
+/** @param args Pulumi's command line. @default it is unknown, so only the environment variables count */
 export function engineCommandOf(args: readonly string[] = [], env: NodeJS.ProcessEnv = {}): EngineCommand {
   const call = pulumiArguments(args);
   const { verb } = call;

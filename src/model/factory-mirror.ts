@@ -1,8 +1,8 @@
 import type { Release } from "../config/index.ts";
 
 /**
- * Returns the mirror with which nodes pull installers from an Image Factory without TLS; none for other releases. Talos only
- * uses HTTP for mirrors, and prefers that of a host to the one for `*`.
+ * Returns the registry mirror with which nodes pull installers from an Image Factory without TLS; empty for any other
+ * image source. Talos only uses plain HTTP for mirrors, and prefers a host's own mirror to the mirror for `*`.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/containers/image/resolver.go (`RegistryEndpoints`).
  */
 export function factoryMirror(release: Partial<Pick<Release, "image">>): Record<string, string[]> {

@@ -1,6 +1,7 @@
 /**
  * Plain values that stacks pass from one component to the next. All of them are known before Pulumi registers the first
- * resource, so that a preview shows names, counts and addresses.
+ * resource, so that a preview shows names, counts and addresses. A "release" here is a named set of Talos and
+ * Kubernetes versions that the stack `shared` publishes, and "defaults" are a numbered set of chart and image versions.
  */
 
 import type { Defaults } from "../config/defaults.ts";
@@ -30,9 +31,13 @@ export interface AddressPlan {
   nodeSubnets: Subnet[];
   /** Subnets behind a router, for bare-metal workers. @default none */
   otherSubnets?: Subnet[];
-  /** Address of the Kubernetes API: a virtual one that moves between control planes, or that of the only one. */
+  /**
+   * Address of the Kubernetes API: a virtual IP that moves between control planes, or the only control plane's address.
+   */
   vip: string;
-  /** True if control planes have no virtual address, so that `vip` is that of the first one. @default false */
+  /**
+   * True if control planes have no virtual address, so that `vip` is the first control plane's address. @default false
+   */
   hasNoVip?: boolean;
   /** `https://[fd00:101::10]:6443` */
   endpoint: string;
@@ -44,7 +49,9 @@ export interface AddressPlan {
   dnsServiceAddresses: string[];
   /** In CIDR notation, or as `first-last`. */
   loadBalancerRanges: string[];
-  /** The real ones, if `loadBalancerRanges` has the placeholder of a template. @default it has none */
+  /**
+   * The real ranges, if `loadBalancerRanges` has a placeholder for a Sveltos template. @default it has no placeholder
+   */
   ownLoadBalancerRanges?: string[];
   /** Empty in mode `external`. */
   loopbackRanges: string[];
@@ -80,7 +87,9 @@ export interface NodePlan {
   suffix: number;
   /** Key of a VM in `overrides`, if the VM has its own name. @default its name */
   derivedName?: string;
-  /** True if it is in `kept`, and so has none of Orrery's own settings. @default false */
+  /**
+   * True if the setting `kept` lists the node, which then gets none of Orrery's own machine settings. @default false
+   */
   isKept?: true;
   /** Source of the key of its disks. @default they are not encrypted */
   diskEncryption?: "nodeID" | "tpm";
@@ -164,7 +173,7 @@ export interface SharedFacts {
   images: Record<string, PublishedImage>;
   /** Absent if no SDN zone is configured. */
   sdn?: { zone: string; mtu: number };
-  /** Defaults of a new cluster whose release names none. @default the oldest */
+  /** Defaults of a new cluster whose release has no setting `defaults`. @default the oldest */
   defaults?: Defaults;
 }
 
@@ -192,17 +201,20 @@ export interface ClusterFacts {
   release: ClusterRelease;
   /** Versions of charts in the cluster's stack file, by add-on. @default none */
   charts?: Readonly<Record<string, string>>;
-  /** Deployed versions that stay while new ones wait, by add-on, or by `<downstream cluster>/<add-on>`. @default none */
+  /**
+   * Deployed chart versions that stay while their upgrade is postponed, by add-on, or by `<downstream
+   * cluster>/<add-on>`. @default none
+   */
   heldCharts?: Readonly<Record<string, string>>;
-  /** Defaults for a release that names none. Read them with `defaultsOf`. @default the oldest */
+  /** Defaults that apply if the release has no setting `defaults`. Read them with `defaultsOf`. @default the oldest */
   defaults?: Defaults;
   /** Deployed versions of a cluster from before versioned defaults, with keys as in `heldCharts`. @default none */
   earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Record<string, string>> };
   /** The oldest version of Kubernetes in the releases of its downstream clusters. @default it has none */
   downstreamKubernetes?: string;
   /**
-   * Talos version whose form the machine configurations have: the first one of the cluster. Talos accepts older forms,
-   * and another form would reboot each node a second time after an upgrade. @default the release's
+   * Talos version whose format the machine configurations have: the cluster's first version. Talos accepts older
+   * formats, and another format would reboot each node a second time after an upgrade. @default the release's
    */
   configurationVersion?: string;
   addresses: AddressPlan;
@@ -252,9 +264,12 @@ export interface DeployedNode {
   /** Settings of its resource for high availability, as text. @default it has none */
   haSettings?: string;
   disks?: VmPlan["disks"];
-  /** Its disks as Orrery last placed them. They can have been moved or enlarged by hand since. @default unknown */
+  /**
+   * The VM's disks with the storage and size that Orrery last gave them. They can have been moved or enlarged by hand
+   * since. @default unknown
+   */
   formerDisks?: VmPlan["disks"];
-  /** Stored disks on its interfaces that are not proven to be its own. The stack file can name them. @default none */
+  /** Disks in the VM's state that are not proven to be Orrery's. The stack file can name them. @default none */
   unprovenDisks?: VmPlan["disks"];
   /** Whether the deletion of the VM keeps the volumes that have its ID, but are not its disks. @default false */
   keepsUnreferenced?: true;
@@ -277,9 +292,9 @@ export interface DeployedNode {
   pciMappings?: string[];
   /** MAC address of the VM's first network device, in lower case. */
   macAddress?: string;
-  /** Address to which its last configuration was sent. @default its own */
+  /** Address to which the node's last configuration was sent. @default the node's address */
   configuredAt?: string;
-  /** Address of bare metal in maintenance mode, since the last `up` that has started. @default its own */
+  /** Address of bare metal in maintenance mode, since the last `up` that has started. @default the node's address */
   maintenanceAddress?: string;
   /** MAC address of a machine that Tinkerbell boots, since the last `up` that has started. */
   netbootMac?: string;
@@ -289,7 +304,7 @@ export interface DeployedNode {
   dnsDomain?: string;
   /** Image since the last `up` that has started. @default unknown */
   image?: NodeImage;
-  /** Cluster ID and suffix since the last `up` that has started. @default those in the VM ID */
+  /** Cluster ID and suffix (the node's number) since the last `up` that has started. @default those in the VM ID */
   number?: { clusterId: number; suffix: number };
   /** Network of the VM's first network device. */
   network?: Pick<AddressPlan, "bridge" | "vlanId">;
@@ -307,7 +322,9 @@ export interface DeployedNode {
   encryptedPartitions?: string[];
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
   publicValues?: string;
-  /** Form of its patches since the last `up` that has started to change it. @default it must be guessed */
+  /**
+   * Form of the node's patches, as stored by the last `up` that began to change it. @default the form must be guessed
+   */
   patchForm?: FormRecord;
   /** SHA-256 of the machine configuration that was last applied. */
   configurationHash?: string;
@@ -315,7 +332,7 @@ export interface DeployedNode {
   address?: string;
 }
 
-/** A form of Orrery's own patches. */
+/** A form is one version of the way in which Orrery writes its own patches of the machine configuration. */
 export interface RecordedForm {
   /** Key in `patchForms`. */
   name: string;
@@ -324,7 +341,10 @@ export interface RecordedForm {
 }
 
 export interface FormRecord extends RecordedForm {
-  /** The configuration before that `up`, and its form if it was recorded. @default it had the same form, or the node is new */
+  /**
+   * Hash of the configuration before the `up` that stored this form, and its form if that was stored too. @default it
+   * had the same form, or the node is new
+   */
   replaces?: { hash: string; form?: RecordedForm };
 }
 
@@ -350,9 +370,9 @@ export interface DeployedChart {
   delivery: string;
   /** The values that run: a refresh can have read them. @default unknown */
   values?: Record<string, unknown>;
-  /** Outputs of the Helm release, or of the object that gives an engine the values. */
+  /** Outputs of the Helm release, or of the object that gives Argo CD, Flux or Sveltos the values. */
   resource?: Record<string, unknown>;
-  /** Whether the state has lost that resource, so that only a record shows the add-on. @default false */
+  /** Whether the state has lost that resource, so that only `AddonRecords` shows the add-on. @default false */
   isDropped?: true;
 }
 
@@ -420,7 +440,7 @@ export interface Deployed {
   upgradingTo?: Versions & { schematic?: string };
   /** Nodes that are ahead of `release`. @default none */
   canaries?: DeployedCanaries;
-  /** Whether a release waits that changes nothing on the canaries. @default false */
+  /** Whether the upgrade is paused although the new release changes nothing on the canary nodes. @default false */
   isReleasePaused?: true;
   /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */
   isCiliumFirst?: true;
@@ -449,7 +469,7 @@ export interface Deployed {
     urn: string;
     name: string;
     type: string;
-    /** Pulumi only gives them to the commands, and not to the program. */
+    /** Pulumi only gives the inputs to Orrery's commands, and not to the program. */
     inputs?: Record<string, unknown>;
     outputs: Record<string, unknown>;
   }[];
@@ -503,8 +523,8 @@ export interface ExpectedSecret {
   manifest?: KubernetesObject;
   labels?: Record<string, string>;
   /**
-   * Data that is encrypted with the value, which therefore cannot change, and the lengths of valid values: the add-on has
-   * encrypted nothing with others. @default none
+   * Data that is encrypted with the value, which therefore cannot change, and the lengths of valid values: the add-on
+   * cannot have encrypted anything with a value of another length. @default none
    */
   encrypts?: { data: string; lengths: readonly number[] };
   /**

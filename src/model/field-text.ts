@@ -10,14 +10,14 @@ const mostPairs = 4_000_000;
 /** Longer lines of a value are cut. */
 const longestLine = 160;
 
-/** Shows each block once, in place of its fields. */
+/** Returns the lines for an object's changes. An added or removed map or list is shown once, in place of its fields. */
 export function objectLines({ fields, blocks = [] }: ObjectChange): string[] {
   const blockOf = (field: FieldChange): FieldChange | undefined =>
     blocks.find(({ path }) => field.path.startsWith(path) && /[.[]/.test(field.path.charAt(path.length)));
   return [...new Set(fields.map((field) => blockOf(field) ?? field))].flatMap(fieldLines);
 }
 
-/** In the schema of a CRD, the path omits the words that each level repeats. */
+/** Returns the lines for one field. Paths in the schema of a CRD omit `openAPIV3Schema` and `properties`. */
 export function fieldLines({ path: fullPath, before, after }: FieldChange): string[] {
   const path = fullPath.includes(".openAPIV3Schema")
     ? fullPath.replace(/\.(openAPIV3Schema|properties)(?=\.)/g, "")

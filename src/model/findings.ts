@@ -1,4 +1,7 @@
-/** The result of a guard of the plan. A guard only reports what it has found; {@link conclude} decides what follows. */
+/**
+ * The result of a guard, which is a safety check of the planned changes. A guard only reports what it has found; {@link
+ * conclude} decides what follows.
+ */
 import type { EffectKind } from "./effects.ts";
 import { decided, type GuardName, guards } from "./guards.ts";
 import { allowed, refused, stopsRun, unknown, type Verdict } from "./verdict.ts";
@@ -47,7 +50,7 @@ export function textsOf(findings: readonly Finding[], ...kinds: Finding["kind"][
   return findings.flatMap(({ kind, text }) => (kinds.includes(kind) ? text : []));
 }
 
-/** A verdict, with the findings that it is about. */
+/** A verdict (the guard's final decision), with the findings that have caused it. */
 export interface Conclusion {
   verdict: Verdict;
   causes: Finding[];
@@ -71,7 +74,7 @@ function conclusionsFrom(
   const needsAnswer = policy === "stops" || policy === "stopsPreview";
   const final = findings.filter((each) => isRefusal(each) && !each.isProvisional);
   const unknowns = findings.filter(({ kind }) => kind === "unknown");
-  // A preview can run without access to the cluster.
+  // A preview can run without access to the cluster, so a failed request only stops it with `stopsPreview`.
   const isStopped = unknowns.length > 0 && (policy === "stopsPreview" || (needsAnswer && !isPreview));
   if (final.length > 0 || isStopped) {
     const causes = findings.filter((each) => final.includes(each) || (needsAnswer && unknowns.includes(each)));

@@ -3,7 +3,10 @@ import { channel } from "node:diagnostics_channel";
 import { types } from "./resource-types.ts";
 import { errorOf, type ReportedVerdict, refusedIf, stopsRun, type Verdict } from "./verdict.ts";
 
-/** The meaning of a guard's verdicts. A push needs its own, because Argo CD and Flux apply a commit without any guard. */
+/**
+ * The meaning of a guard's verdicts. They also apply to a push of rendered files to Git, because Argo CD and Flux apply
+ * a commit without any guard.
+ */
 interface Policy {
   /** With `waitsForGit`, a refusal stops `up`, but neither `render` nor a push, because the commit resolves it. */
   refusal: "stops" | "waitsForGit";
@@ -34,8 +37,8 @@ const advisory: Policy = { refusal: "stops", unknown: "reported" };
 const afterPush: Policy = { refusal: "waitsForGit", unknown: "askedAgain" };
 
 /**
- * The harm of a wrong permission. With `other`, a run fails or a service is interrupted, but nothing is lost or exposed.
- * All others need a group in test/tools/mutation/groups.ts.
+ * The harm if the guard wrongly allows a change. With `other`, a run fails or a service is interrupted, but nothing is
+ * lost or exposed. Guards with any other stake need a group in test/tools/mutation/groups.ts.
  */
 type Stake = "deletions" | "data" | "access" | "references" | "other";
 
@@ -82,9 +85,9 @@ const affecting = (components: string[], entry: GuardEntry, operations?: Operati
   affects: { components, operations },
 });
 
-/** The names are part of the JSON output. */
+/** All guards, grouped by when they run. Their names are part of the JSON output. */
 export const guardGroups = {
-  /** They compare the stack file with the state, in the steps of src/program/plan/plan.ts. */
+  /** These guards compare the stack file with the state, in the steps of src/program/plan/plan.ts. */
   settings: {
     "fixed-settings": ends(strict, "deletions", "changing the name, ID, network or role of deployed machines"),
     versions: ends(strict, "other", "a downgrade, or an upgrade that skips a minor version"),
@@ -106,7 +109,7 @@ export const guardGroups = {
     "harmful-settings": fails(strict, "data", "a harmful value, unless the cluster already uses it"),
     "downstream-settings": fails(strict, "other", "a change that cannot be applied to downstream machines"),
   },
-  /** They compare the plan with the running systems. Most are entries of the tables in src/program/guards. */
+  /** These guards compare the plan with the running systems. Most are entries of the tables in src/program/guards. */
   plan: {
     "older-commit": warns(strict, "other", "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
     "older-orrery": warns(strict, "other", "an older Orrery version than the one that deployed the stack"),
@@ -247,7 +250,7 @@ export const guardGroups = {
       ["create", "update"],
     ),
   },
-  /** They are resource hooks, and decide on one step of the engine. */
+  /** These guards are resource hooks, and decide on one step of Pulumi's engine. */
   steps: {
     destroy: ends(atStep, "deletions", "destroying a protected cluster, or `shared` while it is in use"),
     secrets: ends(atStep, "access", "new secrets for a deployed cluster"),
@@ -414,7 +417,7 @@ export type GuardName<Group extends keyof Groups = keyof Groups> = { [Each in Gr
 
 export const guards: Record<GuardName, GuardEntry> = Object.assign({}, ...Object.values(guardGroups));
 
-/** A verdict without a guard is about a node, or about a chart that was not checked. */
+/** Returns the policy of a verdict. One without a guard is about a node or an unchecked chart, and gets `atStep`. */
 function policyOf({ guard }: ReportedVerdict): Policy {
   return guard === undefined ? atStep : (guards[guard as GuardName] ?? strict);
 }
@@ -424,7 +427,10 @@ export function waitsForGit(verdict: ReportedVerdict): boolean {
   return stopsRun(verdict) && policyOf(verdict).refusal === "waitsForGit";
 }
 
-/** Returns whether a verdict is a missing answer that must stop a push. A loss that a setting allows does not. */
+/**
+ * Returns whether a verdict is a missing answer that must stop a push. It need not if a setting allows the loss of the
+ * data.
+ */
 export function needsAnswerBeforePush(verdict: ReportedVerdict): boolean {
   return verdict.kind === "unknown" && !verdict.losesData && pushNeedsAnswer(policyOf(verdict));
 }

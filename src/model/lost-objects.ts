@@ -21,14 +21,18 @@ interface ObjectType {
   id: (inputs: Bag, resources: Resource[]) => string | undefined;
   /**
    * Inputs that show whether an object with the same ID belongs to this stack. VMs have the cluster in their tags and
-   * description. Files have none: only their next creation compares the content. @default unknown
+   * description. Files have no such inputs: their content is only compared when they are created again. @default
+   * unknown
    */
   marks?: string[];
-  /** For objects that the program reads from Proxmox VE itself. It recognizes VMs by asking their nodes instead. */
+  /**
+   * For objects that the program reads from Proxmox VE itself. The program recognizes VMs by asking their nodes
+   * instead.
+   */
   api?: {
     /** Returns where the object is, or the list that contains it. */
     path: (inputs: Bag) => string;
-    /** Returns a reply with the names and types of the provider. @default unchanged */
+    /** Converts a reply of the API to the property names and types of the Pulumi provider. @default unchanged */
     read?: (reply: never) => Bag;
   };
 }
@@ -136,7 +140,10 @@ function hasOnly(given: unknown, found: unknown): boolean {
   return String(given ?? "") === String(found ?? "");
 }
 
-/** Lists of strings, such as tags, are sets that Proxmox sorts. Rules and addresses are created one at a time. */
+/**
+ * Compares lists of strings, such as tags, in any order, because Proxmox sorts them. A list of rules or addresses may
+ * be incomplete, because they are created one at a time.
+ */
 function hasOnlyItems(given: unknown[], found: unknown[]): boolean {
   if (!given.some(isObject)) return [...given].sort().join() === [...found].sort().join();
   return found.every((item) => given.some((expected) => hasOnly(expected, item)));

@@ -12,18 +12,21 @@ export interface MachineGroup extends Pick<DownstreamClusterConfig, "cores" | "m
   keys: string[];
   settings: PoolSettings;
   replicas: number | WorkerBounds;
-  /** @default those of the cluster */
+  /** Proxmox hosts for the machines. @default the cluster's hosts */
   hosts?: string[];
-  /** @default that of the cluster */
+  /** Storage for their disks. @default the cluster's storage */
   storage?: string;
   /** Host whose own VM template is cloned. @default the template of the first host */
   templateHost?: string;
 }
 
-/** The pool of a cluster that names none. Its MachineDeployment always exists, if only without machines. */
+/**
+ * Name of the worker pool of a cluster that defines no pools. Its MachineDeployment always exists, if only without
+ * machines.
+ */
 export const defaultPool = "wk";
 
-/** Prefixes of VM tags. Names of clusters have no underscore. */
+/** Prefixes of VM tags. They cannot collide with the name of a cluster, which has no underscore. */
 export const tagPrefixes = { pool: "pool_", templateHost: "host_" } as const;
 
 export type MachineGroups = [controlPlanes: MachineGroup, ...workers: MachineGroup[]];

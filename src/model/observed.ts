@@ -10,11 +10,11 @@ export interface ObservedNode extends DeployedNode {
     host: string;
     isOffline: boolean;
     isRunning: boolean;
-    /** Host that `maintain` has emptied. @default none */
+    /** Host from which the command `maintain` has evacuated the VM. @default none */
     maintainedHost?: string;
     /** Whether `shutdown` has stopped it. */
     isShutDown: boolean;
-    /** Whether it runs, but still has the mark of `shutdown`. @default false */
+    /** Whether it runs, but still has the tag that the command `shutdown` sets. @default false */
     hasOldMark?: true;
   };
   /** Whether a bare-metal machine outside the planned subnets no longer runs at its address. @default false */
@@ -25,7 +25,7 @@ export interface ObservedNode extends DeployedNode {
   foundAt?: string;
 }
 
-/** After Proxmox VE was asked for its hosts and VMs. */
+/** The cluster after Proxmox VE was asked for its hosts and VMs. */
 export interface Observed extends Deployed {
   nodes: ReadonlyMap<string, ObservedNode>;
   /** Hosts that must get no VMs now, with the reason: "is offline". */
@@ -33,7 +33,7 @@ export interface Observed extends Deployed {
   offlineHosts: string[];
 }
 
-/** After bare-metal machines were also asked where they run. */
+/** The cluster after bare-metal machines were also asked where they run. */
 export interface Located extends Observed {
   isLocated: true;
   /** Nodes that have left their `maintenanceAddress`, although the state has no finished installation. @default none */
@@ -46,13 +46,19 @@ export interface RunningRelease extends DeployedRelease {
   farBehind?: Record<keyof Versions, string[]>;
 }
 
-/** After the nodes were also asked for their versions and for Secure Boot. The answers replace the stored values. */
+/**
+ * The cluster after the nodes were also asked for their versions and for Secure Boot. The answers replace the stored
+ * values.
+ */
 export interface Confirmed extends Located {
   release?: RunningRelease;
   isConfirmed: true;
 }
 
-/** For code that also runs without observations, such as the plans of commands. */
+/**
+ * A cluster that may not have been observed. It is for code that also runs without asking any system, such as the plans
+ * of commands.
+ */
 export interface MaybeObserved extends Deployed, Partial<Omit<Located, keyof Deployed>> {
   nodes: ReadonlyMap<string, ObservedNode>;
   release?: RunningRelease;

@@ -1,4 +1,7 @@
-/** The rule for a machine that waits for repair: its node stays in the plan and the state, and nothing acts on it. */
+/**
+ * Helpers for nodes with `offline: true`, whose machine waits for repair. Such a node stays in the plan and the state,
+ * and nothing acts on it.
+ */
 import type { Deployed, NodePlan } from "./facts.ts";
 import type { MaybeObserved } from "./observed.ts";
 import { types } from "./resource-types.ts";
@@ -10,7 +13,10 @@ export function onlineNodes<N extends { isOffline?: true }>(nodes: readonly N[])
   return nodes.filter(({ isOffline }) => !isOffline);
 }
 
-/** Returns the lists of a running cluster. Operations only use `nodes`, so they leave offline nodes out by default. */
+/**
+ * Splits a cluster's nodes into `nodes` and `offline`. Operations only use `nodes`, so they leave offline nodes out by
+ * default.
+ */
 export function splitOffline<N extends { isOffline?: true }>(all: readonly N[]): { nodes: N[]; offline?: N[] } {
   const offline = all.filter(({ isOffline }) => isOffline);
   return { nodes: onlineNodes(all), ...(offline.length > 0 ? { offline } : {}) };
@@ -25,10 +31,13 @@ export function urnsOfNodes({ urns }: Deployed, names: readonly string[]): strin
   return urns.filter((urn) => names.includes(nameOf(urn)) && chainOf(urn).includes(types.talosCluster));
 }
 
-/** Returns whether a resource of a node is registered. An offline node keeps those in the state, and gets no others. */
+/**
+ * Returns whether a resource of a node is registered. An offline node keeps the resources that are in the state, and
+ * gets no new ones.
+ */
 export function hasResource({ name, isOffline }: NodePlan, type: string, deployed: Deployed | undefined): boolean {
   if (!isOffline || !deployed) return true;
-  // An import only finds the machines that the program registers, and creates none.
+  // An import only finds the machines that the program registers, and creates none, so it registers them all.
   const isImport = deployed.urns.some((urn) => fullTypeOf(urn) === types.unfinishedImport);
   if (isImport && type !== types.configurationApply) return true;
   return urnsOfNodes(deployed, [name]).some((urn) => fullTypeOf(urn) === type);
@@ -36,7 +45,8 @@ export function hasResource({ name, isOffline }: NodePlan, type: string, deploye
 
 /**
  * Returns the option with which a resource of an offline node keeps its inputs.
- * @param inputs to name as well, for a provider that compares them with its own state. @default none
+ * @param inputs names to list next to `*`, for a provider that otherwise compares these inputs with its own state.
+ *   @default none
  */
 export function frozenIfOffline({ isOffline }: NodePlan, inputs: string[] = []): { ignoreChanges?: string[] } {
   return isOffline ? { ignoreChanges: ["*", ...new Set(inputs)] } : {};

@@ -7,12 +7,15 @@ import { type ReportedVerdict, stopsRun } from "./verdict.ts";
 /** Selects the refusals that fail a preview. */
 export const strictVariable = "ORRERY_FAIL_ON_REFUSAL";
 
-/** If set, a cluster's preview plans with the releases in the file of `shared`, instead of the deployed ones. */
+/**
+ * If set, a cluster's preview plans with the releases (sets of Talos and Kubernetes versions) in the stack file of
+ * `shared`, instead of the releases that `shared` has published.
+ */
 export const afterSharedVariable = "ORRERY_AFTER_SHARED";
 
 /**
  * With `certain`, a preview passes if a repair by `up`, or the push that precedes it, can resolve the refusal. With
- * `decisions`, it only fails for open decisions.
+ * `decisions`, it only fails for open decisions: risks that the user must fix or accept in the stack file.
  */
 export type FailingRefusals = "none" | "decisions" | "certain" | "all";
 
@@ -29,8 +32,9 @@ export function failingRefusals(env: NodeJS.ProcessEnv = process.env): FailingRe
 
 /**
  * Returns the refusals that fail a preview of plain Pulumi. The preview inside `pulumi up` usually leaves refusals to
- * the preflight, with two exceptions: only the engine knows the steps of a selection such as `--target`, and only the
- * user can answer a decision. With `--refresh`, the guards see an outdated state, which only the update corrects.
+ * the checks before the update's first change, with two exceptions: only the engine knows the steps of a selection such
+ * as `--target`, and only the user can answer a decision. With `--refresh`, the guards see an outdated state, which
+ * only the update corrects.
  */
 export function failingRefusalsOf(command: EngineCommand, env: NodeJS.ProcessEnv = process.env): FailingRefusals {
   const { verb, selection, refreshes } = command;
@@ -48,7 +52,7 @@ export function includesEdits(
   // The preview before a confirmation prompt must show exactly what a "yes" starts.
   if (command.verb !== undefined && command.verb !== "preview") return false;
   if (env[afterSharedVariable]) return isEnabled(afterSharedVariable, env);
-  // This flag asks about the cluster's next `up`, which reads the deployed `shared`.
+  // `--expect-no-changes` asks about the cluster's next `up`, which reads the deployed `shared`.
   if (isReview(command)) return !command.expectsNoChanges;
   // A new release can only be planned with the edits. `up` refuses it before any change, and so does a preview that
   // must fail for refusals.

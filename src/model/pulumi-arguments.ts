@@ -97,7 +97,7 @@ export function isTrue(value = ""): boolean {
 }
 
 function parsed(args: readonly string[], options: Options): PulumiArguments {
-  // Pulumi accepts `-s=luna`, and Node.js does not.
+  // Pulumi accepts `-s=luna`, and Node.js does not, so it is rewritten as `--stack=luna`.
   const withLongName = (word: string): string => {
     const name = Object.keys(options).find((each) => word.startsWith(`-${options[each]?.short}=`));
     return name ? `--${name}${word.slice(2)}` : word;

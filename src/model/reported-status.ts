@@ -33,7 +33,7 @@ export interface DataGaps {
 
 export interface DataStatus {
   items: ItemStatus[];
-  /** @default the cluster has no bucket */
+  /** Missing and failing backups. @default the cluster has no bucket */
   gaps?: DataGaps;
   /** Why a restore would not bring back the current objects. @default it would */
   objectProblems?: string[];
@@ -43,12 +43,12 @@ export interface DataStatus {
 
 export interface RecoveryStatus {
   state: "current" | "outdated" | "missing" | "unrelated" | "unknown";
-  /** Of the latest file. @default there is none */
+  /** Location of the latest recovery file. @default there is none */
   location?: string;
   time?: string;
-  /** @default the file is current */
+  /** Why the recovery file is not current, and what to do. @default it is current */
   problem?: { message: string; fix: string };
-  /** Files that the key of a single cluster opens. @default none */
+  /** Recovery files that the key of a single cluster can decrypt. @default none */
   exposures?: Exposure[];
 }
 

@@ -9,14 +9,17 @@ export type Report =
   | { kind: "chart"; release: ReleaseChanges }
   | { kind: "unchecked-release"; release: UncheckedRelease }
   | { kind: "upgrade"; upgrade: PlannedUpgrade }
-  /** The reason for a fix that the cluster gets with this run. */
+  /** Explains a correction from a newer version of Orrery that the cluster gets with this run. */
   | { kind: "fix"; text: string }
   | { kind: "warning"; warning: Warning }
   /** The fields of a plan that the engine's events lack. Only a preview of plain Pulumi sends them. */
   | { kind: "review"; review: object }
   /** The planned versions, nodes and add-ons of a `Cluster`. */
   | { kind: "cluster-view"; view: Record<string, unknown> }
-  /** The state has other overrides, kept namespaces or public values than the stack file, for example because a value has become a secret. */
+  /**
+   * `up` must run even if no resource changes, because Orrery's own records in the state (such as overrides, kept
+   * namespaces or public values) are outdated, for example because a value has become a secret.
+   */
   | { kind: "outdated-records" };
 
 const escaped = (text: string): string =>
@@ -26,8 +29,9 @@ const reportStart = `{"${escaped("orrery")}":`;
 
 /**
  * Returns the text of a debug message, which plain Pulumi does not show.
- * The engine masks the stack's secrets in each message, also as Go writes them in JSON. Sentences have that form, so that
- * it finds them. Keys, kinds and names are escaped, so that a password such as `reboot` cannot hide an effect.
+ * The engine masks the stack's secrets in each message, also as Go writes them in JSON. Free text is escaped in the
+ * same way, so that the engine finds the secrets in it. Keys, kinds and names are escaped completely, so that a
+ * password such as `reboot` cannot hide an effect.
  * Source: github.com/pulumi/pulumi, sdk/go/common/util/logging/log.go (`CreateFilter`).
  */
 export function encodeReport(report: Report): string {

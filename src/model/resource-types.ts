@@ -13,15 +13,15 @@ export const types = {
   talosCluster: "orrery:index:TalosCluster",
   platformAddons: "orrery:index:PlatformAddons",
   downstreamClusters: "orrery:index:DownstreamClusters",
-  /** Is deleted first when a stack is destroyed. */
+  /** Decides whether a stack may be destroyed. Pulumi deletes it first, and nothing else if that fails. */
   deletionGuard: "orrery:index:DeletionGuard",
-  /** One for each release of the stack `shared`. */
+  /** One for each release (a set of Talos and Kubernetes versions) of the stack `shared`. */
   release: "orrery:index:Release",
   /** Is updated whenever the outputs of its stack change. */
   outputs: "orrery:index:Outputs",
   /** Has the time of the state's last deployment. */
   serial: "orrery:index:Serial",
-  /** Is in a state until a rotation has finished. */
+  /** Is in a state until a rotation of certificate authorities has finished. */
   rotation: "orrery:index:Rotation",
   /** Is in a state once the cluster has got new keys. */
   earlierKeys: "orrery:index:EarlierKeys",

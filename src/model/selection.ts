@@ -26,7 +26,10 @@ export const everyResource: Selection = {
   excludesProtected: false,
 };
 
-/** A list gets the values of its variable and of its flags. A command ignores the variables of flags that it does not have. */
+/**
+ * Reads the selection of a Pulumi command. A list such as the targets joins the values of its `PULUMI_OPTION_` variable
+ * and of its flags. A command ignores the variables of flags that it does not have.
+ */
 export function selectionIn(call: PulumiArguments, env: NodeJS.ProcessEnv): Selection {
   const valuesOf = (flag: string): string[] => [
     ...fieldsOf(env[optionVariable(flag)] ?? ""),

@@ -8,8 +8,9 @@ import { types } from "./resource-types.ts";
 export const serialName = "serial";
 
 /**
- * Returns 0 for a state from before the first serial. Returns undefined for one that cannot be compared: an import only
- * stores the serial at its end, and a destroy that has left other resources can have deleted it with the deletion guard.
+ * Returns a state's serial, or 0 if the state is older than serials. Returns undefined for a state that cannot be
+ * compared: an import only stores the serial at its end, and a destroy that has left other resources can have deleted
+ * the serial together with the deletion guard (the resource that a destroy deletes first).
  */
 export function serialIn(
   resources: readonly { type: string; outputs?: Record<string, unknown> }[],

@@ -16,8 +16,8 @@ export function upgradeName(cluster: string): string {
 }
 
 /**
- * @param kept the stored inputs, if no deployed node gets another system. Their images then stay, so that adding or
- * removing a node with its own image does not look like an upgrade. @default none
+ * @param kept the stored inputs, if no deployed node gets another image. The stored `images` then stay, so that adding
+ *   or removing a node with its own image does not look like an upgrade. @default none
  */
 export function upgradeInputs(
   { talos, kubernetes, installers, canaries }: PlannedSystems,

@@ -1,4 +1,7 @@
-/** The decision of a guard about a step of `up`. The terminal, the comment, the JSON output and `up` all read this type. */
+/**
+ * The decision of a guard (a safety check) about a step of `up`. The terminal, the pull request comment, the JSON
+ * output and `up` all read this type.
+ */
 
 export type Verdict = { kind: "allowed" } | ReportedVerdict;
 

@@ -1,6 +1,7 @@
 /**
- * Proven identities of the VMs of a stack. The records are outputs of components, because a refresh overwrites
- * the inputs and outputs of a VM with those of whichever guest has its ID.
+ * A VM's record lists the identity, disks and devices that are proven to belong to one of the stack's VMs. The state
+ * has the records as outputs of components, because a refresh overwrites the inputs and outputs of a VM with those of
+ * whichever guest has its ID.
  */
 
 export interface DiskPlace {
@@ -10,11 +11,11 @@ export interface DiskPlace {
 
 export interface RecordedDisk extends DiskPlace {
   interface: string;
-  /** `local-lvm:vm-100-disk-1`. @default an `up` has begun to create the disk */
+  /** ID of the volume, such as `local-lvm:vm-100-disk-1`. @default an `up` has begun to create the disk */
   volume?: string;
   /**
    * Storage and size that Orrery last gave the disk.
-   * @default it was not moved or enlarged by hand, or the stack file has followed
+   * @default the disk was not moved or enlarged by hand, or the stack file now has the new values
    */
   planned?: DiskPlace;
 }
@@ -33,7 +34,10 @@ export interface VmRecord {
   disks?: RecordedDisk[];
   /** Unused volumes that it had before its first record, or that a move to another storage has left. @default none */
   spareVolumes?: string[];
-  /** Sizes that its disks had when they left those volumes. @default there are none, or 1.8 has recorded them */
+  /**
+   * Sizes that its disks had when they left those volumes. @default there are none, or Orrery 1.8 has written the
+   * record
+   */
   formerSizesGiB?: number[];
   /** Its other devices, such as `usb mapping=zigbee`, apart from NICs. @default they are not recorded yet */
   devices?: string[];
@@ -42,8 +46,8 @@ export interface VmRecord {
 }
 
 /**
- * `TalosCluster` stores the records before the first change of a run. The deletion guard stores them with the VMs that
- * the run has created or changed, but only if the run succeeds.
+ * `TalosCluster` stores the records before the first change of a run. The component `DeletionGuard`, which depends on
+ * all other resources, stores them with the VMs that the run has created or changed, but only if the run succeeds.
  */
 export interface VmRecords {
   /** Grows with each run that starts with other records than the stored ones. */

@@ -1,8 +1,14 @@
-/** A change that `up` leaves out for now, because the cluster in the setting `after`, or the canaries, must prove it first. */
+/**
+ * A change that `up` leaves out for now, because it must first work on the cluster in the setting `after`, or on the
+ * canary nodes.
+ */
 export interface WaitsFor {
   /** The cluster in `after`. Absent for the reason `canaries`. */
   cluster?: string;
-  /** The change that waits: the release, the newer defaults for a new cluster, or the chart of `addon`. */
+  /**
+   * The change that waits: the release (Talos and Kubernetes), the newer defaults (chart and image versions) for a new
+   * cluster, or the chart of `addon`.
+   */
   change: "release" | "defaults" | "chart";
   /** Only for a chart: `cert-manager`, or `<downstream cluster>/cert-manager`. */
   addon?: string;

@@ -8,12 +8,13 @@ import { stackVariables, type Variables } from "./credentials.ts";
 
 const taskTimeoutSeconds = 120;
 
-/** Lists whose entries each belong to a host. */
+/** API paths of lists whose entries each belong to a host. */
 const lists = ["/nodes", "/cluster/resources?type=vm"];
 
 /**
- * Client for the REST API. It sends a request below `/nodes/<host>` to the endpoint of that host, and joins the lists of
- * hosts and guests of all endpoints. Other requests concern one group of hosts, which {@link of} selects.
+ * Client for the REST API. A group is the set of hosts behind one endpoint: a Proxmox cluster or a standalone host. The
+ * client sends a request below `/nodes/<host>` to the endpoint of that host, and joins the lists of hosts and guests of
+ * all endpoints. Other requests concern one group of hosts, which {@link of} selects.
  */
 export class ProxmoxApi {
   /** A client for each group. */
@@ -77,7 +78,7 @@ export class ProxmoxApi {
     const place = `/nodes/${host}/tasks/${encodeURIComponent(task)}/status`;
     const [problem] = await waitUntil(async () => {
       const reply = await this.call<{ status: string; exitstatus?: string }>("GET", place).catch((error: unknown) => {
-        // The task continues while the API does not answer.
+        // The task continues while the API does not answer, so keep polling.
         if (isSilence(error)) return messageOf(error);
         throw error;
       });
@@ -90,7 +91,10 @@ export class ProxmoxApi {
     if (problem) throw new Error(`Proxmox VE: ${method} ${path}: ${problem}`);
   }
 
-  /** Omits a member of its Proxmox cluster that has the same name as a host of another group. */
+  /**
+   * Reads one of `lists` from this group's endpoint. Omits the entries of a host whose name the stack file assigns to
+   * another group.
+   */
   private async list(path: string): Promise<object[]> {
     const all = (await this.reply("GET", path)).data as { node: string }[];
     const own = all.filter(({ node }) => !this.foreignHosts.includes(node));

@@ -42,7 +42,8 @@ export class Connection {
 
   async reply(method: Method, path: string, parameters?: Record<string, string>): Promise<Reply> {
     this.headers ??= this.authenticate().catch((error: unknown) => {
-      // The host can still be starting. Proxmox VE delays and counts rejected logins.
+      // Log in again later if the host did not answer, because it can still be starting. A rejected login is not
+      // repeated, because Proxmox VE delays and counts those.
       if (isSilence(error)) this.headers = undefined;
       throw error;
     });
@@ -71,16 +72,18 @@ export class Connection {
     const endpoint = ORRERY_PROXMOX_MIRROR || PROXMOX_VE_ENDPOINT || "";
     const own = this.group.endpoint && new URL(this.group.endpoint).host;
     const url = new URL(`${endpoint.replace(/\/$/, "")}/api2/json${path}`);
-    // `import` would evaluate all exports of the module, including another HTTP client.
+    // `getBuiltinModule` is used because `import` would evaluate all exports of the module, including another HTTP
+    // client.
     const { request } =
       url.protocol === "http:" ? process.getBuiltinModule("node:http") : process.getBuiltinModule("node:https");
-    // The provider also trusts the system's authorities, which usually include that of the hosts.
+    // Like the Pulumi provider, trust the system's CAs, which usually include the CA of the hosts.
     if (url.protocol === "https:") useSystemNetwork(url.href);
     const options = {
       method,
       headers: {
         ...headers,
-        // pveproxy closes an idle connection after five seconds, which loses a request that is sent at that moment.
+        // pveproxy closes an idle connection after five seconds, which loses a request that is sent at that moment. So
+        // no connection is reused.
         connection: "close",
         ...(own ? { host: own } : {}),
         ...(body ? { "content-type": "application/x-www-form-urlencoded" } : {}),
@@ -112,7 +115,7 @@ export class Connection {
         });
         response.on("error", (error: NodeJS.ErrnoException) => fail(`${error.message} (${error.code})`, error));
       });
-      // This limit replaces the first one once the connection exists.
+      // This timeout replaces `connectMs` once the connection exists.
       sent.setTimeout(30_000);
       sent.on("timeout", () => sent.destroy(new RequestError("no response", { code: "ETIMEDOUT" })));
       sent.on("error", (error: NodeJS.ErrnoException) =>

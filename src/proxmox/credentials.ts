@@ -28,7 +28,10 @@ export function isTokenKey(key: string): boolean {
   return key.startsWith(hostTokenPrefix);
 }
 
-/** Returns the variable or the key that has the token of a group; undefined if the group uses the common credentials. */
+/**
+ * Returns the variable or the key that has the token of a group (the hosts behind one endpoint); undefined if the group
+ * uses the common credentials.
+ */
 export function tokenSource({ hosts }: Pick<HostGroup, "hosts">, env: Variables): string | undefined {
   return [...hosts.map(tokenVariable), ...hosts.map(tokenKey)].find((name) => env[name]);
 }
@@ -54,7 +57,7 @@ export function hasCredentials(env: Variables): boolean {
 }
 
 /**
- * Returns the variables that a stack adds to the environment, which takes precedence.
+ * Returns the credentials and the endpoint in a stack's configuration as variables. Values in `env` take precedence.
  * @param config of the stack, including the values of Pulumi ESC
  * @param endpoint in `orrery:shared`, which also takes precedence
  */

@@ -8,7 +8,7 @@ import type { ProxmoxApi } from "./api.ts";
 import { isSilence } from "./connection.ts";
 import { tokenVariable } from "./credentials.ts";
 
-/** A client. Without `of` and `groups`, it has one endpoint. */
+/** A client for the API of Proxmox VE. Without `of` and `groups`, it has one endpoint. */
 export type Client = Pick<ProxmoxApi, "call"> & Partial<Pick<ProxmoxApi, "of" | "groups" | "account" | "previewReads">>;
 
 /** Returns the client for requests that concern the whole group of a host. */

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 
-/** The provider for the hosts that have the same endpoint. */
+/** The Pulumi provider for a group: the Proxmox hosts that have the same API endpoint. */
 export interface GroupProvider {
   hosts: string[];
   /** Ends the names of resources that exist once for each group. It must never change. */
@@ -14,7 +14,7 @@ export interface WithGroups {
   groups?: readonly GroupProvider[];
 }
 
-/** Returns the option for a resource on a host. */
+/** Returns the option `provider` for a resource on a host. */
 export function providerOn({ groups }: WithGroups, host = ""): { provider?: pulumi.ProviderResource } {
   const provider = groups?.find(({ hosts }) => hosts.includes(host))?.provider;
   return provider ? { provider } : {};

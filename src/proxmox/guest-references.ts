@@ -72,7 +72,7 @@ export async function readReferences(
     const { config, status, host, isVm, vmId } = guest;
     if (!config) return { guest };
     try {
-      // A running guest keeps a device whose change is pending.
+      // A running guest keeps a device whose change is pending, so its current configuration is read too.
       const path = `/nodes/${host}/${isVm ? "qemu" : "lxc"}/${vmId}/config?current=1`;
       const current = status === "stopped" ? {} : await api.call<VmConfig>("GET", path);
       return { guest, names: [...namesIn(config), ...namesIn(current)] };

@@ -1,7 +1,8 @@
 /**
- * Volumes that have outlived their VM. A deletion only warns if it cannot remove a volume. The cloud-init drive has a fixed
- * name, so a remaining one blocks the next VM with that ID.
- * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`), src/PVE/API2/Qemu.pm (`create_disks`).
+ * Finds volumes that have outlived their VM. When Proxmox VE deletes a VM, it only warns if it cannot remove a volume.
+ * The cloud-init drive has a fixed name, so a remaining one blocks the next VM with that ID.
+ * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`), src/PVE/API2/Qemu.pm
+ * (`create_disks`).
  */
 import { needsRealCluster } from "../config/command-name.ts";
 import type { ProxmoxApi } from "./api.ts";

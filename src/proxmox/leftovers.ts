@@ -1,7 +1,8 @@
 /**
  * Deletes objects that an interrupted `up` has created without recording them in the state. The provider would take
- * over an unfinished VM, and refuses the others: "Existing rules detected", "already defined". This also replaces VMs
- * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
+ * over an unfinished VM, and refuses to create the other objects again: "Existing rules detected", "already defined".
+ * The hooks in this file also create an empty VM in place of a missing one so that the provider can delete it, give a
+ * node that is being reinstalled an empty system disk, and disable firewalls without rules.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -108,10 +109,11 @@ export class Leftovers {
   }
 
   private async clear({ urn, name, type, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
-    // Replacements have other IDs.
+    // A resource that is already in the state is being replaced. Its new object has another ID, so nothing is in the
+    // way.
     if (this.urns.size === 0 || this.urns.has(withoutCluster(urn))) return;
     if (type === types.vm) return this.deleteVm(name);
-    // The rules of the data center also belong to other tools.
+    // The rules of the data center also belong to other tools, so they are never deleted.
     if (type === types.firewallRules && newInputs.vmId === undefined) return;
     const resource = { type, inputs: newInputs };
     const path = apiPathOf(resource) ?? "";
@@ -142,10 +144,13 @@ export class Leftovers {
     if (vmId !== undefined) await enableVmFirewall(this.api, nodeName, vmId);
   }
 
-  /** Replaces the system disk of an emptied VM. Its options and all other disks are kept. */
+  /**
+   * Replaces the system disk of a VM that was stopped for a reinstallation (`isEmptied`). Its options and all other
+   * disks are kept.
+   */
   private async renewDisk({ oldOutputs = {}, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
     const { nodeName, vmId, disks } = oldOutputs as unknown as VmLegacyState;
-    // A data disk can come first, in the state and in the inputs.
+    // Find the system disk by its interface, because a data disk can come first, in the state and in the inputs.
     const disk = disks?.find((each) => each.interface === "scsi0");
     if (!disk || !isEmptied(oldOutputs) || newInputs.started === false) return;
     const path = `/nodes/${nodeName}/qemu/${vmId}/config`;
@@ -155,7 +160,7 @@ export class Leftovers {
       .filter((option) => !/^(size|format)=/.test(option));
     const empty = [`${disk.datastoreId}:${disk.size}`, "format=raw", ...options].join(",");
     await this.api.run("POST", path, { [disk.interface]: empty });
-    // Proxmox VE keeps the old volume as an unused disk.
+    // Proxmox VE keeps the old volume as an unused disk, so delete that.
     const after = await this.api.call<object>("GET", path);
     const unused = Object.keys(after).find((name) => name.startsWith("unused") && !(name in before));
     if (unused) await this.api.run("POST", path, { delete: unused });
@@ -185,7 +190,7 @@ export class Leftovers {
   }
 
   private async deleteRules(path: string, rules: { pos: number }[]): Promise<void> {
-    // The positions of later rules change with every deletion.
+    // Delete from the end, because the positions of later rules change with every deletion.
     for (const { pos } of rules.toReversed()) await this.api.call("DELETE", `${path}/${pos}`);
   }
 

@@ -1,6 +1,7 @@
 /**
- * The volumes of proxmox-csi belong to a VM ID. Proxmox VE deletes them with a VM that has this ID: always those in its
- * configuration, including unused ones, and all others with `destroy-unreferenced-disks`, which is the provider's default.
+ * Keeps the deletion of a VM from deleting the volumes of pods. The volumes of proxmox-csi belong to a VM ID. Proxmox
+ * VE deletes them with a VM that has this ID: always those in its configuration, including unused ones, and all others
+ * with `destroy-unreferenced-disks`, which is the provider's default.
  * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm (`destroy_vm`).
  */
 import { cliWithoutStack, qm, stackFileCommand } from "../config/command-name.ts";
@@ -21,7 +22,10 @@ export const placeholderName = "proxmox-csi-volumes";
 
 export const unreservedRisk = `a new guest can get the VM ID ${volumeOwnerId}, and its deletion can delete all volumes of proxmox-csi`;
 
-/** Proxmox VE refuses to delete a protected VM, to restore a backup over it, and to remove its disks. */
+/**
+ * Creates that empty VM with protection. Proxmox VE refuses to delete a protected VM, to restore a backup over it, and
+ * to remove its disks.
+ */
 export const placeholderCommand = `qm create ${volumeOwnerId} --name ${placeholderName} --protection 1 --description 'Reserves the ID of the volumes of proxmox-csi. Deleting this VM can delete them all.'`;
 
 /**
@@ -62,7 +66,8 @@ export async function requireKeptVolumes(
       `${path}/${storage}/content?content=images&vmid=${vmId}`,
     );
     if (!volumes.some(({ volid }) => isPodVolume(volid))) continue;
-    // A refresh of all resources needs Kubernetes, which a destroy has already stopped.
+    // The hint only refreshes this VM. A refresh of all resources needs Kubernetes, which a destroy has already
+    // stopped.
     const refresh = `${cliWithoutStack("pulumi")} refresh -s ${stackOf(urn).stack} --target '${urn}'`;
     throw new Error(
       `${refusal}; run \`${qm()} stop ${vmId} && ${qm()} destroy ${vmId}\` on ${host}, which keeps them, then \`${refresh}\` and the command again; ${lostGrantHint()}`,

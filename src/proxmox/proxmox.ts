@@ -39,7 +39,10 @@ export const proxmox: OwnMachines = {
 
 type Protection = typeof import("./ha/resources.ts").createHighAvailability;
 
-/** Adds the VMs with `ha` to the high availability of Proxmox VE. Other clusters do not load its part of the SDK. */
+/**
+ * Adds the VMs with `ha` to the high availability of Proxmox VE. Other clusters do not load the HA part of the
+ * provider's SDK.
+ */
 export function protectVms(...args: Parameters<Protection>): ReturnType<Protection> {
   if (!args[0].facts.nodes.some(({ vm, settings }) => vm && settings.ha)) return [];
   return (require("./ha/resources.ts") as typeof import("./ha/resources.ts")).createHighAvailability(...args);

@@ -1,7 +1,7 @@
 /**
- * Matches the groups of hosts in the stack file, one for each API endpoint, with the providers in a state. A group
- * keeps its provider when its endpoint or its hosts change, and with it the names of the resources that exist once for
- * each group. Pure functions.
+ * Matches the groups of hosts in the stack file, one for each API endpoint, with the Pulumi providers in a state. A
+ * group keeps its provider when its endpoint or its hosts change, and with it the names of the resources that exist
+ * once for each group. Pure functions.
  */
 import type { HostGroup } from "../config/host-groups.ts";
 import { isOfFamily, types } from "../model/resource-types.ts";
@@ -19,7 +19,10 @@ export interface NamedGroup extends HostGroup {
 }
 
 export interface StoredGroup extends NamedGroup {
-  /** False for the only provider of a site without own endpoints. Its hosts are those that have resources. */
+  /**
+   * Whether the provider's settings list its hosts. False for the only provider of a site whose hosts have no endpoints
+   * of their own; `hosts` then has the hosts with resources in the state.
+   */
   listsHosts: boolean;
 }
 
@@ -29,7 +32,10 @@ interface Resource {
   outputs?: Record<string, unknown>;
 }
 
-/** Returns the provider's setting that lists its hosts, so that the state has them. Nothing connects with SSH. */
+/**
+ * Returns a value for the provider's setting `ssh`, which only serves to store the group's hosts in the state. Nothing
+ * connects with SSH.
+ */
 export function hostList(hosts: readonly string[]): { nodes: { name: string; address: string }[] } {
   return { nodes: hosts.toSorted().map((name) => ({ name, address: name })) };
 }

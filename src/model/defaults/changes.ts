@@ -1,9 +1,15 @@
-/** Values and objects that only the versions of newer defaults need. Any other change goes to every cluster. */
+/**
+ * Lists the chart values and objects that a cluster only gets with newer defaults (a numbered set of chart and image
+ * versions), because only those versions need them. Any other change goes to every cluster.
+ */
 import type { Defaults } from "../../config/defaults.ts";
 import { type DefaultsFacts, defaultsOf, includesDefaults } from "./defaults.ts";
 
 export interface DefaultChange {
-  /** `next` for a new change. The release of those defaults replaces it with their name. */
+  /**
+   * First defaults that have the change. Write `next` for a new change; it is replaced when those defaults are
+   * released.
+   */
   since: Defaults;
   /** `outdated` and the preview list the change for clusters in which the newer defaults change one of these add-ons. */
   addons: readonly string[];

@@ -1,4 +1,8 @@
-/** The version of Orrery's defaults that a cluster has. Released defaults never change. Pure functions. */
+/**
+ * Finds a cluster's defaults: the numbered set of chart and image versions, such as `v1.5`, that it gets from Orrery.
+ * Its release (the Talos and Kubernetes versions that the user has defined) can name them. Released defaults never
+ * change. Pure functions.
+ */
 
 import { allDefaults, type Defaults, type ImageName, oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterFacts } from "../facts.ts";
@@ -10,17 +14,20 @@ export interface DefaultsFacts extends Pick<ClusterFacts, "defaults" | "earlierV
 }
 
 export interface ReleasedVersions {
-  /** By the keys of `charts` in a release. */
+  /** Version rules by chart, with the same keys as the setting `charts` of a release. */
   charts: Readonly<Record<string, VersionRule>>;
   images: Readonly<Partial<Record<ImageName, string>>>;
   /** Image tags of the autoscaler, by the minor version of Kubernetes. */
   autoscalers: Readonly<Partial<Record<string, string>>>;
 }
 
-/** `npm run defaults` writes the file. The defaults `next` have no entry. */
+/** `npm run defaults` writes released.json. The unreleased defaults, `next`, have no entry. */
 export const releasedVersions: Readonly<Partial<Record<Defaults, ReleasedVersions>>> = released;
 
-/** Returns a cluster's defaults. If its release names none, the cluster keeps those that `keptDefaults` has found. */
+/**
+ * Returns a cluster's defaults. If its release has no setting `defaults`, the cluster keeps the defaults that it was
+ * deployed with, which `keptDefaults` finds.
+ */
 export function defaultsOf({ release, defaults }: DefaultsFacts): Defaults {
   return release.defaults ?? defaults ?? oldestDefaults;
 }

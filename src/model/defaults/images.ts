@@ -1,8 +1,11 @@
-/** The images that Orrery selects itself, instead of a chart. Pure functions. */
+/**
+ * The images that Orrery selects itself, instead of a chart. Their tags depend on a cluster's defaults: a numbered set
+ * of chart and image versions. Pure functions.
+ */
 import { type ImageName, oldestDefaults } from "../../config/defaults.ts";
 import { type DefaultsFacts, defaultsOf, releasedVersions } from "./defaults.ts";
 
-/** With the tags of the defaults `next`. */
+/** The images with the tags of the unreleased defaults, `next`. The tags of released defaults are in released.json. */
 export const images: Readonly<Record<ImageName, string>> = {
   cloudflared: "docker.io/cloudflare/cloudflared:2026.12.2",
   curl: "docker.io/curlimages/curl:8.24.0",
@@ -27,12 +30,15 @@ export const images: Readonly<Record<ImageName, string>> = {
   "zitadel-kubectl": "docker.io/alpine/k8s:1.35.6",
 };
 
-/** Returns the deployed tag that a cluster from before versioned defaults keeps. */
+/** A cluster that was deployed before defaults had numbers keeps its deployed tags. Returns such a tag, if any. */
 export function earlierTag(name: ImageName, facts: DefaultsFacts): string | undefined {
   return defaultsOf(facts) === oldestDefaults ? facts.earlierVersions?.images[name] : undefined;
 }
 
-/** Returns the image that a cluster gets, with the tag that its release names, or else that of its defaults. A named tag can end with a digest. */
+/**
+ * Returns the image that a cluster gets, with the tag in `imageTags` of its release, or else the tag of its defaults. A
+ * tag in `imageTags` can end with a digest.
+ */
 export function imageParts(name: ImageName, facts: DefaultsFacts): { repository: string; tag: string } {
   const [repository = "", next = ""] = images[name].split(":");
   const released = releasedVersions[defaultsOf(facts)]?.images[name];

@@ -1,4 +1,7 @@
-/** Selects the version of a chart from other versions of its cluster. A rule is data, so that a release can store it. */
+/**
+ * Selects the version of a chart from other versions of its cluster. A rule is data, so that released.json can store
+ * it.
+ */
 import { compareVersions } from "../../config/compatibility.ts";
 
 /** `downstreamKubernetes` is the oldest version in the downstream clusters. */
@@ -12,7 +15,10 @@ interface RuleTable {
 /** A version, or a table for one input: `{ kubernetes: { "1.31": "0.26.1", "1.34": "0.29.0" } }`. */
 export type VersionRule = string | { readonly [input in RuleInput]?: RuleTable };
 
-/** An input before the first row gets that row, and a missing input gets the last one. */
+/**
+ * Returns the version that a rule selects. An input older than all rows gets the first row, and a missing input the
+ * last.
+ */
 export function applyRule(rule: VersionRule, inputOf: (input: RuleInput) => string | undefined): string {
   if (typeof rule === "string") return rule;
   const [[input, table]] = Object.entries(rule) as [[RuleInput, RuleTable]];

@@ -15,7 +15,7 @@ const parallelReads = 8;
 
 /**
  * Returns who uses a group: `VM 200 "nas"`. Hosts only count if they are online and the token can read their rules,
- * which Orrery's roles do not allow.
+ * which the roles that Orrery creates for its tokens do not allow.
  * @param api of one Proxmox cluster
  * @param isOwn returns whether Orrery deletes a guest's rule together with the group
  */

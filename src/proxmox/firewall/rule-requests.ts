@@ -13,7 +13,10 @@ export interface ListedRule extends FoundRule {
 
 export const groupsPath = "/cluster/firewall/groups";
 
-/** Any host answers for any guest, even if the guest's own host is offline. A missing guest has no rules. */
+/**
+ * Returns the API path of a guest's rules. Any host answers for any guest, even if the guest's own host is offline. A
+ * missing guest has no rules.
+ */
 export function guestRulesPath({ host, vmId, isVm = true }: { host: string; vmId: number; isVm?: boolean }): string {
   return `/nodes/${host}/${isVm ? "qemu" : "lxc"}/${vmId}/firewall/rules`;
 }

@@ -7,8 +7,8 @@ export function nodeRule(securityGroup: string): Rule {
 }
 
 /**
- * Enables the firewall of a VM. If a lost VM was created again, a refresh has found no rules, but has kept the options in
- * the state.
+ * Enables the firewall of a VM. This is needed after a lost VM was created again: a refresh finds no rules, but keeps
+ * the options in the state, so the provider would not set them.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/options.go (`optionsRead`).
  */
 export async function enableVmFirewall(api: Pick<ProxmoxApi, "call">, host: string, vmId: number): Promise<void> {

@@ -1,7 +1,7 @@
 /**
  * Disables the HA anti-affinity rule of a cluster's control plane nodes while they migrate. Proxmox VE refuses a
- * migration to the host of another member, and a list of hosts that is shorter than the rule. The provider can disable a
- * rule, but not enable it again.
+ * migration to the host of another member, and a node affinity rule with fewer hosts than this rule has members. This
+ * file uses the API, because the Pulumi provider can disable a rule, but not enable it again.
  * Source: github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/API2/HA/Rules.pm (`update_rule`), src/PVE/HA/Config.pm
  * (`get_resource_motion_info`), src/PVE/HA/Rules.pm (`check_negative_resource_affinity_node_affinity_consistency`).
  */

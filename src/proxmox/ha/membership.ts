@@ -61,7 +61,7 @@ export class HaMembership {
     }
   }
 
-  /** Proxmox VE 8 has no rules. */
+  /** Lists the HA rules. Proxmox VE 8 has none, and answers with the status 501. */
   private rules(api: Client): Promise<Rule[]> {
     return api.call<Rule[]>("GET", "/cluster/ha/rules").catch((error: Error) => {
       if (hasStatus(error, 501)) return [];

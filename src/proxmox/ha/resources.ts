@@ -67,14 +67,14 @@ export function createHighAvailability(
   const resources = new Map<NodePlan, pulumi.Resource>();
   for (const node of facts.nodes.filter(isManaged)) {
     const { maxRestart, maxRelocate } = typeof node.settings.ha === "object" ? node.settings.ha : {};
-    // Only `up` moves a VM back, because it checks the cluster first.
+    // Failback is off: only `up` may move a VM back, because it checks the cluster first.
     const settings = { comment, failback: false, maxRestart, maxRelocate };
     const before = deployed?.nodes.get(node.name);
     const isSame = before?.haSettings === haSettings(settings);
     if (!isSame && (!deployed || before?.haSettings)) changed.add(node.name);
     const vm = machines.get(node.name);
     const expected = isHeld(before) && !before?.live?.isRunning ? "stopped" : "started";
-    // An update of the VM can start or stop it.
+    // An update of the VM can start or stop it, so the HA state is only read after that update.
     const read = async () => {
       const seen = await observe(() => currentState(api, Number(node.vm?.vmId)));
       // A preview has no new VM to read. Before an update, the hook `keep` compares this state with the live one.
@@ -93,7 +93,7 @@ export function createHighAvailability(
       },
     );
     resources.set(node, resource);
-    // A node whose removal is refused must stay highly available.
+    // A node whose removal is refused must stay highly available, so its HA resource counts as a part of the machine.
     if (vm) machineParts.set(vm, [...(machineParts.get(vm) ?? []), resource]);
   }
   return createRules(context, resources, { api, comment, adopt, parent });
@@ -125,7 +125,10 @@ function createRules(
   return rules;
 }
 
-/** Proxmox VE checks rules against the hosts that its manager knows, and the manager only starts with the first resource. */
+/**
+ * Waits for the HA manager. Proxmox VE checks rules against the hosts that this manager knows, and the manager only
+ * starts with the first resource.
+ */
 async function waitForManager(api: ProxmoxApi): Promise<void> {
   const [problem] = await waitUntil(async () => {
     const path = "/cluster/ha/status/manager_status";

@@ -1,6 +1,6 @@
 /**
- * Keeps an administrator's VMs in our HA rules. The provider finds a rule by its name, overwrites all its members, and
- * deletes it with them.
+ * Detects VMs that an administrator has added to one of Orrery's HA rules, so that a change of the rule can be refused.
+ * The Pulumi provider finds a rule by its name, overwrites all its members, and deletes it with them.
  */
 import { proxmoxFailedWith } from "../errors.ts";
 import type { Client } from "../group-access.ts";
@@ -17,7 +17,7 @@ export async function foreignMemberProblem(
   });
   const idOf = (member: string): number => Number(member.replace(/^\w+:/, ""));
   const others = rule?.resources.split(",").filter((member) => !ownIds.includes(idOf(member))) ?? [];
-  // The entry of a VM that was lost with its host stays.
+  // A rule still lists a VM that was lost with its host, so only members that exist count.
   const { guests = [] } = others.length > 0 ? await readInventory(api) : {};
   const foreign = others.filter((member) => guests.some(({ vmId }) => vmId === idOf(member)));
   if (foreign.length === 0) return undefined;

@@ -1,6 +1,7 @@
 /**
- * The requested state of an HA resource, which Proxmox VE changes whenever its VM is started or shut down. The provider
- * sends it with every update, and with `ignoreChanges` it sends the stored one. The manager then starts or stops the VM.
+ * Keeps an update of an HA resource from starting or stopping its VM. The resource has a requested state, which Proxmox
+ * VE changes whenever its VM is started or shut down. The provider sends it with every update, and with `ignoreChanges`
+ * it sends the stored one. The manager then starts or stops the VM.
  * Sources: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/cluster/ha/model_haresource.go
  * (`toRequestBase`); github.com/pulumi/pulumi-terraform-bridge, pkg/pf/tfbridge/provider_update.go.
  */
@@ -18,7 +19,10 @@ export function haSettings({ comment, failback, group, maxRestart, maxRelocate }
   return JSON.stringify([comment, failback, group, maxRestart, maxRelocate]);
 }
 
-/** Returns the state that leaves a VM as it is: that of its resource, or for a new resource that of the VM. */
+/**
+ * Returns the HA state that leaves a VM as it is: the requested state of its HA resource, or the VM's power state if
+ * that resource is new or cannot be read.
+ */
 export async function currentState(api: Api, vmId: number): Promise<string> {
   const requested = await observe(() => requestedState(api, `vm:${vmId}`));
   if (requested.isKnown) return requested.value;

@@ -1,7 +1,7 @@
 /**
- * The order of the disks in the provider's list. The provider finds an existing disk by its interface, and detaches one that
- * has left the list. But computed and ignored values stay at their position: a new disk gets the volume that the state has
- * there, and an existing one the speed limits.
+ * Keeps each disk at its position in the Pulumi provider's list `disks`. The provider finds an existing disk by its
+ * interface, and detaches one that has left the list. But computed and ignored values stay at their position: a new
+ * disk gets the volume that the state has there, and an existing disk gets the speed limits that are stored there.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`), disk/disk.go
  * (`GetDiskDeviceObjects`, `Update`, `Read`); github.com/pulumi/pulumi-terraform-bridge, pkg/tfbridge/diff.go
  * (`computeIgnoreChanges`).

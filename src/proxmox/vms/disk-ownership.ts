@@ -1,7 +1,8 @@
 /**
- * Decides which disks of a VM are ours. A disk on an interface that Orrery created stays ours when its name, size or storage
- * changes, unless it was exchanged. Proxmox VE gives a freed name to the next volume, and a migration or a restore numbers
- * all volumes again, so a name proves nothing about a disk on another interface. Pure functions.
+ * Decides which disks of a VM are ours. A disk on an interface that Orrery created stays ours when its name, size or
+ * storage changes, unless it was exchanged. Proxmox VE gives a freed name to the next volume, and a migration or a
+ * restore numbers all volumes again, so a name proves nothing about a disk on another interface. The result goes into
+ * the VM's record (`VmRecord`), which Orrery keeps in the state. Pure functions.
  */
 import type { DiskPlace, RecordedDisk, VmRecord } from "../../model/vm-record.ts";
 import { type AttachedDisk, attachedDisks, unusedVolumes } from "./attached-disks.ts";
@@ -27,7 +28,10 @@ export function isOwnDisk(disk: AttachedDisk, own: readonly RecordedDisk[]): boo
   return isSame && (disk.interface === systemDisk ? disk.sizeGiB >= known.sizeGiB : disk.sizeGiB === known.sizeGiB);
 }
 
-/** Returns the key that now has the recorded name of a disk, if that is an unused disk or an interface that is not ours. */
+/**
+ * Returns the configuration key, such as `unused0`, that now has the volume name of a recorded disk. Only unused disks
+ * and disks that are not ours count.
+ */
 export function namesakeOf(config: VmConfig, known: RecordedDisk, own: readonly RecordedDisk[]): string | undefined {
   const isLike = (disk: AttachedDisk): boolean => disk.volume === known.volume && disk.sizeGiB === known.sizeGiB;
   return (
@@ -61,7 +65,7 @@ export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecor
     const planned = former && plannedPlace(former.planned ?? former, { storage, sizeGiB }, at(wanted, disk));
     return { interface: name, volume, storage, sizeGiB, ...(planned && { planned }) };
   });
-  // Without a record, only the state knows such a disk, and a refresh can have put it there.
+  // On the first run, record nothing if a disk in the state is unproven, because a refresh can have put it there.
   if (!before?.disks && attached.some((disk) => at(stored, disk) && !at(own, disk))) return {};
 
   const isGone = (disk: RecordedDisk): boolean =>
@@ -73,7 +77,9 @@ export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecor
   return { disks: [...own, ...unproven, ...coming], ...leftByMoves(config, before, own) };
 }
 
-/** A record can include a user's disk on another interface, if a migration gave it the name of one of ours. */
+/**
+ * Removes a user's disk from the record. It can have got there if a migration gave it the name of one of our volumes.
+ */
 function withoutMistakes(
   attached: readonly AttachedDisk[],
   { before, wanted, stored }: DiskEvidence,
@@ -97,14 +103,19 @@ function isProven(disk: AttachedDisk, config: VmConfig, { before, wanted, stored
   return isAt(known, disk) ? !namesakeOf(config, known, recorded) : isDescribed;
 }
 
-/** Returns where Orrery has last put a disk that was moved or enlarged by hand, until the stack file follows. */
+/**
+ * Returns where Orrery has last put a disk that was moved or enlarged by hand, until the stack file has the new values.
+ */
 function plannedPlace(former: DiskPlace, now: DiskPlace, wanted: DiskPlace | undefined): DiskPlace | undefined {
   const storage = wanted?.storage === now.storage ? now.storage : former.storage;
   const sizeGiB = wanted && wanted.sizeGiB >= now.sizeGiB ? now.sizeGiB : Math.min(former.sizeGiB, now.sizeGiB);
   return isAt({ storage, sizeGiB }, now) ? undefined : { storage, sizeGiB };
 }
 
-/** A move to another storage keeps its source as an unused disk, unless the administrator ticks "Delete source". */
+/**
+ * Returns the unused volumes that moves have left, with their possible sizes. A move to another storage keeps its
+ * source as an unused disk, unless the administrator ticks "Delete source".
+ */
 function leftByMoves(config: VmConfig, before: DiskRecord | undefined, own: readonly RecordedDisk[]): DiskRecord {
   const moved = (before?.disks ?? []).filter((disk) => (at(own, disk) ?? disk).storage !== disk.storage);
   const known = [...(before?.spareVolumes ?? []), ...moved.map(({ volume }) => volume)];

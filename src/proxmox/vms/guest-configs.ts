@@ -7,13 +7,13 @@ import type { VmConfig } from "./vm-control.ts";
 import { type Inventory, isHostOffline, type ListedGuest } from "./vm-inventory.ts";
 
 export interface ConfiguredGuest extends ListedGuest {
-  /** With its pending changes. @default it cannot be read */
+  /** The guest's configuration, including its pending changes. @default it cannot be read */
   config?: VmConfig;
   /** Why it cannot be read. */
   problem?: string;
 }
 
-/** pveproxy has three workers, and passes a request for another host on. */
+/** Limits the load on pveproxy, which has three workers, and also forwards the requests for other hosts. */
 const parallelReads = 8;
 
 /** The configurations of an inventory's guests. Each is read once, so create a new one for a later decision. */

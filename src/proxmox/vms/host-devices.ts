@@ -1,6 +1,8 @@
 /**
- * The devices of a VM apart from its disks. If the inputs differ from the state in one kind of device, the provider
- * overwrites or deletes all devices of that kind. It never deletes a random number generator or an EFI disk. Pure functions.
+ * Tells the devices that Orrery has given a VM, apart from disks, from those that were added by hand. Orrery lists its
+ * own in the VM's record (`VmRecord`) in the state. If the inputs differ from the state in one kind of device, the
+ * Pulumi provider overwrites or deletes all devices of that kind. It never deletes a random number generator or an EFI
+ * disk. Pure functions.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`, `vmReadCustom`,
  * `getUSBInfo`).
  */
@@ -22,7 +24,7 @@ export interface DeviceKind {
   writtenSlots?: number;
   /** Inputs that identify a device, with their options in the configuration file. The first option can lack its name. */
   identity: Record<string, string>;
-  /** Setting of a node that keeps a device. @default none */
+  /** Node setting in the stack file in which a user can declare such a device, so that it stays. @default none */
   setting?: string;
 }
 
@@ -64,12 +66,12 @@ export const hardware: DeviceKind[] = [
   { label: "device", input: "watchdog", key: "watchdog", identity: { model: "model" }, setting: "watchdog" },
 ];
 
-/** Returns the devices of a VM as its record lists them: `usb mapping=zigbee`. */
+/** Returns the devices in a VM's inputs or outputs, in the format of `VmRecord.devices`: `usb mapping=zigbee`. */
 export function deviceEntries(vm: VmValues): string[] {
   return hardware.flatMap((kind) => inValues(kind, vm).map((device) => entryOf(kind, device)));
 }
 
-/** Returns the entries for the next record: the wanted devices, and the recorded ones that the VM still has. */
+/** Returns the next value of `VmRecord.devices`: the wanted devices, and the recorded ones that the VM still has. */
 export function ownDevices(config: VmConfig, recorded: readonly string[], wanted: readonly string[]): string[] {
   const attached = hardware.flatMap((kind) =>
     inConfig(kind, config, kind.writtenSlots).map((device) => entryOf(kind, device)),
@@ -90,8 +92,8 @@ export function foreignDevices(
 }
 
 /**
- * Returns the kinds in which the state only differs from the wanted inputs by devices that were added by hand, or that the
- * provider cannot read.
+ * Returns the kinds of devices that an update must leave alone: those in which the state only differs from the wanted
+ * inputs by devices that were added by hand, or that the provider cannot read.
  * @param config undefined if it was not read
  */
 export function kindsToKeep(
@@ -193,7 +195,7 @@ function deviceOf(slot: string, options: [name: string, value: unknown][]): Devi
   return { slot, identity: options.flatMap(([name, value]) => (value ? `${name}=${textOf(value)}` : [])).join(",") };
 }
 
-/** A transform can set outputs, which have no value yet. */
+/** Returns `unknown` for an object: a user's transform can set a Pulumi output, which has no value yet. */
 function textOf(value: unknown): string {
   return typeof value === "object" ? "unknown" : String(value);
 }

@@ -14,7 +14,7 @@ import { uuidIn } from "./vm-uuid.ts";
 
 /**
  * Reads the VMs at the claimed IDs. It only reads all other VMs if one of ours is missing, which can have another ID.
- * @param listed @default it is read
+ * @param listed the hosts and guests, if the caller has them. @default they are read from Proxmox VE
  * @throws Error if no endpoint can be read
  */
 export async function identifyVms(api: Client, claims: readonly VmClaim[], listed?: Inventory): Promise<IdentifiedVms> {
@@ -37,7 +37,7 @@ export async function identifyWith(
     const byGuest = new Map<ListedGuest, ConfiguredGuest | undefined>(wanted.map((each, at) => [each, found[at]]));
     return { ...inventory, hiddenIds, guests: inventory.guests.map((guest) => byGuest.get(guest) ?? guest) };
   };
-  // A backup has the name of its VM, and the default name of a clone ends with it.
+  // Also read possible copies: a restored backup has the name of its VM, and a clone's default name ends with it.
   const concerns = (vm: ListedGuest, claim: VmClaim): boolean =>
     isSameVm(vm, claim) || (!claim.isNew && (vm.vmId === claim.plannedId || vm.name?.endsWith(claim.name) === true));
   const first = await read(vms.filter((vm) => also(vm) || claims.some((claim) => concerns(vm, claim))));
@@ -50,8 +50,8 @@ export async function identifyWith(
 }
 
 /**
- * Replaces a pending SMBIOS UUID with the recorded one if the VM still runs with it. The VM then stays ours, so that it
- * is not powered off. If the request fails, the VM counts as unread.
+ * Replaces a pending SMBIOS UUID with the UUID that Orrery has recorded in the state, if the VM still runs with it. The
+ * VM then stays ours, so that it is not powered off. If the request fails, the VM counts as unread.
  */
 async function withRunningUuid(
   api: Client,
@@ -69,7 +69,7 @@ async function withRunningUuid(
 
 /** Finds the claimed IDs that are in use although no listed guest has them, because the credentials lack `VM.Audit`. */
 async function hiddenIdsOf(api: Client, claims: VmClaim[], { guests, hosts }: Inventory): Promise<Map<number, string>> {
-  // A standalone host can be down, or was removed with its endpoint.
+  // A standalone host can be down, or was removed with its endpoint. Its IDs cannot be checked then.
   const hasEndpoint = ({ host }: VmClaim) =>
     (api.groups?.length ?? 1) < 2 || hosts.some(({ name, problem }) => name === host && !problem);
   const missing = claims.filter((claim) => hasEndpoint(claim) && !guests.some((guest) => isSameVm(guest, claim)));

@@ -20,9 +20,10 @@ const keptHardware = [
 ];
 
 /**
- * Returns the arguments of an imported VM, and those that come from its state instead. The provider cannot keep two
- * settings unset: it would choose another SCSI controller, and refuses the empty system type that it reads. So they get
- * the values that Proxmox VE uses without them. Source: pve.proxmox.com/pve-docs/qm.conf.5.html (`scsihw`, `ostype`).
+ * Returns the arguments of an imported VM, and in `ignoreChanges` the inputs that keep their stored values. The
+ * provider cannot keep two settings unset: it would choose another SCSI controller, and refuses the empty system type
+ * that it reads. So they get the values that Proxmox VE uses without them. Source:
+ * pve.proxmox.com/pve-docs/qm.conf.5.html (`scsihw`, `ostype`).
  */
 export function importedArguments(planned: VmLegacyArgs, before: DeployedNode = {}) {
   const unset: Partial<VmLegacyArgs> = {
@@ -32,7 +33,8 @@ export function importedArguments(planned: VmLegacyArgs, before: DeployedNode = 
   // Without `sockets` in the stack file, `cores` are those of each socket that the VM has.
   const followed = [...Object.keys(unset), ...(planned.cpu && "sockets" in planned.cpu ? ["cpu.sockets"] : [])];
   return {
-    // The provider must never restart it without the gate because of a setting that it has read differently.
+    // The provider must not restart the VM, bypassing Orrery's health checks, for a setting that it has read
+    // differently.
     args: { ...planned, ...unset, rebootAfterUpdate: false } satisfies VmLegacyArgs,
     ignoreChanges: keptHardware.filter((name) => !followed.includes(name)),
   };

@@ -4,7 +4,7 @@ import { at } from "./disk-ownership.ts";
 
 /**
  * Returns the planned disks with the manual moves and resizes applied. If the stack file requests a smaller disk or a
- * third storage, that request is kept.
+ * storage other than the old and the present one, that request is kept.
  */
 export function keptDisks(planned: VmPlan["disks"], { disks, formerDisks }: DeployedNode = {}): VmPlan["disks"] {
   return planned.map((disk) => {

@@ -1,4 +1,7 @@
-/** Recognizes a VM by what the stack file gives it. This is the proof for a VM whose UUID is not recorded. Pure functions. */
+/**
+ * Recognizes a VM by the MAC address or the tags that follow from the stack file. This proves that a VM is ours as long
+ * as Orrery has not stored its UUID in the state. Pure functions.
+ */
 import { tagPrefixes } from "../../model/machine-groups.ts";
 import { clusterInDescription } from "./vm-arguments.ts";
 import type { VmConfig } from "./vm-control.ts";
@@ -7,15 +10,22 @@ import { tagsIn } from "./vm-marks.ts";
 /** The identity that the stack file gives a VM. A refresh cannot change it. */
 export interface PlannedIdentity {
   /**
-   * A node's MAC addresses, in lower case: the one in the stack file, and the one that its deployed suffix implies.
+   * MAC addresses that a node's VM can have, in lower case: the planned address, and the address that follows from the
+   * suffix (the node's number in its cluster) with which it was deployed.
    * @default none
    */
   macAddresses?: readonly string[];
-  /** Names of the stack's clusters. A cluster of another site with the same ID has the same MAC addresses. @default any */
+  /**
+   * Names of the stack's clusters. The VM's description must not name another cluster, because a cluster of another
+   * site with the same ID has the same MAC addresses. @default any
+   */
   clusterNames?: readonly string[];
   /** Name of a VM template, from which its tags follow: `v1.11.5-a1b2c3d4e5f6`. @default it is a node */
   template?: string;
-  /** Its first tag, which tells it from the template of another management cluster. @default none fits */
+  /**
+   * The `orrery-template` tags that mark a template as this management cluster's, and not another's. @default every
+   * such tag counts as another cluster's
+   */
   ownerTags?: readonly string[];
 }
 
@@ -45,8 +55,9 @@ function isTemplate({ template }: VmConfig): boolean {
 }
 
 /**
- * A template that an upgrade deletes is no longer planned, but its name consists of its tags: the image, and then the
- * firewall and the host if it has them.
+ * Returns whether a template's tags spell its name. This also works for a template that an upgrade deletes, which is no
+ * longer planned. Apart from the owner's tag, the name consists of the tags: the image, and then the firewall and the
+ * host if it has them.
  */
 function hasTemplateTags(name: string, tags: readonly string[]): boolean {
   const others = tags.filter((tag) => !ownerTag.test(tag));

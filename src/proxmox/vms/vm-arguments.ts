@@ -59,7 +59,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     },
     // The kubelet relies on the memory that it has found at its start, so the balloon never takes any.
     memory: { dedicated: vm.memoryMiB, ...(ballooning ? { floating: vm.memoryMiB } : {}) },
-    // Threads need a controller for each disk. The disks keep their LUNs.
+    // I/O threads need a controller for each disk. The disks keep their LUNs.
     ...(iothread ? { scsiHardware: "virtio-scsi-single" } : {}),
     ...(onBoot === undefined ? {} : { onBoot }),
     ...(startup
@@ -111,8 +111,9 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     migrate: true,
     // Talos ignores a shutdown request without an agent. A removed node has already been drained.
     stopOnDestroy: true,
-    // An existing VM is not updated for this alone: an update reads its manual changes, which the next one reverts with a
-    // restart. `VmDeletions` looks for such volumes instead.
+    // The deletion of a new VM keeps volumes that only have its ID. An existing VM is not updated just for this option:
+    // an update reads its manual changes, which the next update reverts with a restart. For such a VM, `VmDeletions`
+    // looks for these volumes instead.
     ...(before?.vmId === undefined || before.keepsUnreferenced || vm.vmId === volumeOwnerId
       ? { deleteUnreferencedDisksOnDestroy: false }
       : {}),
@@ -173,7 +174,10 @@ export function clusterInDescription(description: string): string | undefined {
   return /^(?:control plane|worker of pool \S+) of cluster ([\w-]+)/m.exec(description)?.[1];
 }
 
-/** Proxmox sorts tags, and allows lower-case letters, digits and some other characters. */
+/**
+ * Returns the VM's tags as Proxmox stores them: it sorts them, and only allows lower-case letters, digits and some
+ * other characters.
+ */
 function tagsOf({ facts, shared }: MachineContext, node: NodePlan): string[] {
   const tags = [
     "talos",

@@ -22,7 +22,7 @@ export function devicesDiffer(state: unknown, desired: unknown): boolean {
     const { interface: disk } = device;
     const same = disk === undefined ? before[index] : before.find((other) => other.interface === disk);
     if (!same) return true;
-    // The inputs lack options that are disabled.
+    // The inputs lack options that are disabled, so these three are always compared.
     const names = [...Object.keys(device), "iothread", "queues", "serial"].filter(
       (name) => !ignoredProperties.includes(name),
     );
@@ -77,8 +77,9 @@ export function mtuOf(name: unknown, interfaces: readonly HostInterface[]): numb
 export const emptied = { bootOrders: ["ide0"], started: false, timeoutShutdownVm: 60 };
 
 /**
- * Returns whether the VM in the state was emptied. Only this program can set the timeout, and a refresh keeps it: a VM
- * that an administrator has stopped, or that boots from another device, keeps its system disk.
+ * Returns whether the VM in the state has the settings {@link emptied}. Their timeout is the marker, because only this
+ * program can set it, and a refresh keeps it: a VM that an administrator has stopped, or that boots from another
+ * device, keeps its system disk.
  */
 export function isEmptied({ started, timeoutShutdownVm }: Record<string, unknown>): boolean {
   return started === false && timeoutShutdownVm === emptied.timeoutShutdownVm;
@@ -98,7 +99,7 @@ const changedInPlace = [
   "poolId",
   "protection",
   "rebootAfterUpdate",
-  // The provider leaves a change pending.
+  // The provider does not restart the VM for `smbios`, but leaves the change pending.
   "smbios",
   "started",
   "startup",
@@ -129,11 +130,14 @@ export function hardwareIsOutdated(state: Device | undefined, desired: Device | 
   return !isDeepStrictEqual(hardwareOf(state), hardwareOf(desired));
 }
 
-/** Returns whether an update has only read hardware or disks that an earlier one did not change. */
+/**
+ * Returns whether an update has only discovered that an earlier, failed update did not change the hardware or the
+ * disks. The VM then needs another update.
+ */
 export function wasOnlyRead(before: Device | undefined, after: Device | undefined, desired?: Device): boolean {
   const needsDisks = (vm?: Device) => disksGrow(vm?.disks, desired?.disks);
   const needsHardware = (vm?: Device) => hardwareIsOutdated(vm, desired);
-  // A disk that was moved by hand stays where it is.
+  // A disk that was moved by hand stays where it is, so only the other volumes count.
   const needsMove = (vm?: Device) =>
     desired?.rebootAfterUpdate === true && movedVolumes({ ...vm, disks: [] }, desired).length > 0;
   return [needsDisks, needsHardware, needsMove].some((needsChange) => !needsChange(before) && needsChange(after));

@@ -1,6 +1,7 @@
 /**
- * Starts, stops, marks and migrates VMs without the provider. For a VM with high availability, Proxmox VE only passes a
- * request to its manager, so each step also waits for the result.
+ * Starts, stops, marks and migrates VMs without the Pulumi provider. Marks are tags that record why a VM is off or on
+ * another host. For a VM with high availability, Proxmox VE only passes a request to its manager, so each step also
+ * waits for the result.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm.
  */
 
@@ -43,7 +44,7 @@ export interface Preconditions {
 
 export type VmConfig = Record<string, string | number | undefined>;
 
-/** The setting is either a number or `current=<number>`. */
+/** Returns a VM's memory. The setting is either a number or `current=<number>`. */
 export function memoryMiBOf({ memory = 512 }: VmConfig): number {
   return Number(/\d+/.exec(String(memory))?.[0]);
 }
@@ -55,7 +56,7 @@ export type Stop = "clean" | "lost power";
 export const shutdownSeconds = 180;
 /** Time for a start, and for the manager for high availability to act. */
 const reactionSeconds = 120;
-/** Includes the copy of local disks. */
+/** Time for a migration, including the copy of local disks. */
 const migrationSeconds = 7200;
 
 export class VmControl {

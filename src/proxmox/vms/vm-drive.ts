@@ -69,8 +69,8 @@ export class VmDrives {
 }
 
 /**
- * Returns the files in the drives of VMs. The state only counts for a VM that cannot be read. Also returns the boot
- * images in any drive of any other VM or template.
+ * Returns the files in the drives of VMs. The file in the Pulumi state is only used for a VM that cannot be read. Also
+ * returns the boot images in any drive of any other VM or template.
  * @param resources outputs of all resources in the states
  * @returns also whether all VMs were read. Otherwise, any other file can be in a drive too
  */

@@ -1,4 +1,7 @@
-/** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
+/**
+ * Decides which VMs `up` leaves as they are, because their host is unavailable, or because the command `maintain` or
+ * `shutdown` has moved or stopped them. Pure functions.
+ */
 import { cliWithoutStack } from "../../config/command-name.ts";
 import type { MaybeObserved, ObservedNode } from "../../model/observed.ts";
 import { offlineHint } from "../../model/offline.ts";
@@ -9,7 +12,7 @@ import { offlineHint } from "../../model/offline.ts";
  */
 export function heldInputs(node: ObservedNode = {}): string[] {
   const isMoved = node.live !== undefined && node.live.host !== node.host;
-  // With `--refresh`, the program does not see the host that the engine has stored since.
+  // With `--refresh`, the program does not see the host that the refresh has stored, so `nodeName` is kept too.
   if (isHeld(node)) return ["started", "onBoot", "tags", "nodeName"];
   return isMoved ? ["started", "onBoot", "tags"] : [];
 }
@@ -19,7 +22,10 @@ export function isHeld({ live }: ObservedNode = {}): boolean {
   return live?.maintainedHost !== undefined || live?.isShutDown === true;
 }
 
-/** Returns the host that a deployed node keeps if possible. A refresh during a maintenance stores a temporary one. */
+/**
+ * Returns the host that a deployed node keeps if possible. A refresh during a maintenance stores a temporary host,
+ * which does not count.
+ */
 export function homeOf({ live, host, plannedHost }: ObservedNode = {}): string | undefined {
   return live?.maintainedHost ?? (plannedHost !== undefined && live?.host === plannedHost ? plannedHost : host);
 }

@@ -47,7 +47,7 @@ const largestVmId = 999_999_999;
 export async function reuseProblem(api: Pick<Client, "call">, vmId: number): Promise<string | undefined> {
   const { "next-id": option } = await api.call<{ "next-id"?: NextIdOption }>("GET", "/cluster/options");
   if (!option) {
-    // Without the privilege, the answer lacks the option, but an ID above its range is still rejected.
+    // Without `Sys.Audit`, the answer lacks the option. So try the largest ID, which an enforced range rejects.
     const { kind } = await vmIdStatus(api, largestVmId);
     return kind === "forbidden" ? "`next-id` is enforced, and only a token with Sys.Audit on / can read it" : undefined;
   }

@@ -1,7 +1,8 @@
 /**
  * Reads the hosts and where the guests are now.
  * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources`) and PVE/API2Tools.pm. Hosts and tags are
- * current. Names, status and sizes are up to ten seconds old, and are missing for the guests of a silent host.
+ * current. Names, status and sizes are up to ten seconds old, and are missing for the guests of a host that does not
+ * answer.
  */
 import { messageOf } from "../../model/message.ts";
 import type { Client } from "../group-access.ts";
@@ -33,7 +34,7 @@ export interface ListedGuest extends Marks {
   lock?: string;
   /** State in the manager for high availability, such as `started` or `migrate`. @default not managed */
   haState?: string;
-  /** Hosts of its Proxmox cluster. Other groups can use the same ID. @default all hosts */
+  /** Hosts of its Proxmox cluster. Guests behind other endpoints can have the same VM ID. @default all hosts */
   group?: string[];
 }
 
@@ -81,7 +82,7 @@ export function silentHost(name: string, problem: string): ListedHost {
   return { name, status: "offline", freeMiB: 0, problem };
 }
 
-/** A VM, with a host that it has been on. Without one, all groups are searched. */
+/** A VM, with a host that it has been on. Without a host, the guests of all endpoints are searched. */
 export interface KnownVm {
   vmId?: number;
   host?: string;

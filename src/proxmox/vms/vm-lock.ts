@@ -14,7 +14,10 @@ import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 
 const backupSeconds = 1800;
 
-/** A deleted VM has an empty configuration. It has left its pool, so a token for that pool gets the status 403. */
+/**
+ * Reads a VM's configuration, which is empty for a deleted VM. Such a VM has left its pool, so a token for that pool
+ * gets the status 403.
+ */
 async function configOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<Observation<VmConfig>> {
   const seen = await observe(() => api.call<VmConfig>("GET", `${pathOf(vm)}/config`));
   const isDeleted = !seen.isKnown && (proxmoxFailedWith(seen.reason, "missing-object") || hasStatus(seen.cause, 403));
@@ -43,7 +46,8 @@ export async function requireUnlocked(
   refusal: string,
   log?: (message: string) => void,
 ): Promise<void> {
-  // Proxmox VE enforces its locks itself, and a node must stay replaceable while its host is down.
+  // An unreadable VM counts as unlocked: Proxmox VE enforces its locks itself, and a node must stay replaceable while
+  // its host is down.
   const first = await configOf(api, vm);
   let lock = first.isKnown ? first.value.lock : undefined;
   if (lock === "backup") {

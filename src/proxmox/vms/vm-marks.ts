@@ -8,7 +8,7 @@ const onBootTag = "orrery-start-at-boot";
 const shutdownTag = "orrery-shutdown";
 
 export interface Marks {
-  /** Host that `maintain` has emptied, and to which `resume` returns the VM. @default none */
+  /** Host that `maintain` has evacuated, and to which `resume` returns the VM. @default none */
   maintainedHost?: string;
   /** Whether `maintain` has disabled the start at boot. @default false */
   startsAtBoot?: boolean;
@@ -20,7 +20,7 @@ export function isMark(tag: string): boolean {
   return tag.startsWith(maintenancePrefix) || tag === onBootTag || tag === shutdownTag;
 }
 
-/** @param hosts known names, because tags are in lower case */
+/** @param hosts known host names, to restore their case, because tags are in lower case */
 export function marksIn(tags: readonly string[], hosts: readonly string[]): Marks {
   const name = tags.find((tag) => tag.startsWith(maintenancePrefix))?.slice(maintenancePrefix.length);
   return {

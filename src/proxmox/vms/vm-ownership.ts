@@ -1,6 +1,7 @@
 /**
  * Decides whether a VM is ours. The provider finds VMs by their ID alone, and Proxmox VE offers a freed ID to the next
- * guest, so the plan, the hooks and the commands ask {@link ownershipOf} first. Pure functions.
+ * guest, so the plan, the hooks and the commands ask {@link ownershipOf} first. The main proof is the VM's record
+ * (`VmRecord`): the UUID and other values that Orrery has stored in the state. Pure functions.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm (a migration, a rollback and a restore keep the
  * SMBIOS UUID; a clone and a restore with "unique" get a new one, and new MAC addresses).
  */
@@ -97,12 +98,14 @@ function verdictOnHolder(claim: VmClaim, guest: ReadGuest, seen: IdentifiedVms):
   // A restore only writes the configuration at its end.
   if (config.lock === "create" && config.net0 === undefined)
     return { kind: "unknown", reason: "it is being created or restored", guest };
-  // A user can give a node the ID and the MAC address of another VM, for example to keep a DHCP reservation.
+  // A user can give a node the ID and the MAC address of another VM, for example to keep a DHCP reservation. At a new
+  // ID, the VM must therefore also resemble the node.
   const isOtherId = claim.isNew || (claim.record?.vmId ?? claim.vmId) !== claim.vmId;
   const isPlanned = hasPlannedIdentity(claim, config) && (!isOtherId || resembles(claim, config));
   const isReported = hasUuid(config, claim.reportedUuid);
   if (isRecorded(claim)) {
-    // A state from a backup does not know that the node's VM was created again since.
+    // A state from a backup does not know that the node's VM was created again since, so the UUID that the node reports
+    // also counts.
     if (isPlanned && isReported) return own;
     return isPlanned && claim.template ? unproven("it has the template's tags, but another UUID") : undefined;
   }
@@ -159,7 +162,8 @@ export function isCopy(claim: VmClaim, config: VmConfig): boolean {
   if (hasOtherOwner(claim, config) && record?.ctime === undefined) return false;
   if (hasAddress && macAddresses.includes(macAddressIn(config) ?? "") && !hasOtherOwner(claim, config)) return true;
   if (record?.ctime === undefined) return hasAddress && isNodeDescription(String(config.description));
-  // The nodes of a cluster are often created in the same second. An imported VM can lack a cloud-init drive.
+  // The nodes of a cluster are often created in the same second, so the address must fit too, or the name for an
+  // imported VM without a cloud-init drive.
   return (
     (record.ipConfig ? hasAddress : String(config.name).endsWith(name)) && identityIn(config).ctime === record.ctime
   );

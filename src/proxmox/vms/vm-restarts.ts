@@ -46,7 +46,10 @@ function differs(path: string, stored: unknown, wanted: unknown): boolean {
   return keys.some((key) => differs(isList ? path : `${path}.${key}`, old[key], next[key]));
 }
 
-/** The provider compares two options of each disk with the VM itself. A disk without `aio` differs from every input. */
+/**
+ * Returns whether a change of disks restarts the VM. The provider compares `aio` and `queues` of each disk with the VM
+ * itself. A disk without `aio` differs from every input.
+ */
 function restartsForDisks(state: VmValues, next: VmValues, config: VmConfig): boolean {
   const hotplug = String(next.hotplug || state.hotplug || "disk").split(",");
   if (disksGrow(state.disks, next.disks) && !hotplug.includes("disk") && !hotplug.includes("1")) return true;

@@ -1,5 +1,6 @@
 /**
- * Snapshots of a VM. Proxmox VE deletes no volume that has one, and only migrates it live to a replica of a local volume.
+ * Reads the snapshots of a VM. Proxmox VE deletes no volume that has a snapshot. If that volume is local, the VM can
+ * only migrate live to a host with a replica of it.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`try_deallocate_drive`), src/PVE/API2/Qemu.pm
  * (`move_vm_disk`) and src/PVE/QemuMigrate.pm (`scan_local_volumes`).
  */

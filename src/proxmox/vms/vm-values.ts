@@ -15,7 +15,7 @@ interface Property {
 const unlisted =
   /^(timeout|(started|rebootAfterUpdate|migrate|stopOnDestroy|deleteUnreferencedDisksOnDestroy|cdrom)\b)|\.(fileFormat|pathInDatastore)$/;
 
-/** A transform can set these without marking them as secret. */
+/** Names of inputs whose values are hidden, because a user's transform can set them without marking them as secret. */
 const sensitive = /password|secret|token/i;
 
 /**
@@ -50,7 +50,7 @@ export function otherChangedVmValues(old: Block = {}, next: Block = {}, given: B
     if (differ(stored[path], wanted[path])) {
       return isEdited || isRestarting ? lineOf(path, stored[path], wanted[path]) : [];
     }
-    // The state of a failed update has the planned values.
+    // The state of a failed update has the planned values, so compare with the previous inputs.
     if (isEdited && previous[path]) return lineOf(path, previous[path], wanted[path]);
     return isRestarting && isObject(wanted[path]) ? lineOf(path, stored[path], wanted[path]) : [];
   });
@@ -67,7 +67,7 @@ function lineOf(name: string, before: unknown, after: unknown): string {
   return `${name}: ${from} -> ${to}`;
 }
 
-/** Hooks get each input that contains a secret as an output. */
+/** Formats a value. Objects are hidden, because hooks get each input that contains a secret as a Pulumi output. */
 function shown(value: unknown): string {
   if (isUnknown(value)) return "[unknown]";
   return isObject(value) ? "[hidden]" : (JSON.stringify(value) ?? "nothing");

@@ -36,7 +36,7 @@ export function storagesOf(vm: VmValues = {}): Map<string, string> {
 /** Returns the names of the volumes that an update moves to another storage. */
 export function movedVolumes(state: VmValues | undefined, next: VmValues | undefined): string[] {
   const before = storagesOf(state);
-  // A failed move has deleted the drive. The provider creates it with the same steps.
+  // A failed move has deleted the cloud-init drive. This counts as a move, because the provider takes the same steps.
   if (state?.initialization && !before.has(cloudInit)) before.set(cloudInit, "");
   return [...storagesOf(next)].flatMap(([name, storage]) => ((before.get(name) ?? storage) === storage ? [] : name));
 }

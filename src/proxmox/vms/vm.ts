@@ -18,15 +18,15 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
   const { vm: plan } = node;
   if (!plan) throw new Error(`${node.name} has no plan for a VM`);
   const before = context.deployed?.nodes.get(node.name);
-  // The plan of a destroy can name a host in another group.
+  // The deployed host selects the provider, because the plan of a destroy can name a host behind another endpoint.
   const opts = { ...common, ...providerOn(context, before?.host ?? plan.host) };
   const nodeName = reachableHost(node.name, plan.host, context.deployed);
   // After a maintenance, the VM returns to its planned host.
   const host = isHeld(before) ? plan.host : nodeName;
   const args = { ...vmArguments(context, node, { ...plan, host }), nodeName };
   const held = heldInputs(before);
-  // `Leftovers` replaces the system disk. The provider cannot: a VM keeps its only disk, and a new one gets the volume
-  // that was at its position in the list.
+  // For a node that is reinstalled, `Leftovers` replaces the system disk. The provider cannot: a VM keeps its only
+  // disk, and a new one gets the volume that was at its position in the list.
   const isEmptied = context.emptiedNode === node.name;
   if (isEmptied && plan.isImported) {
     throw new RunError(
