@@ -21,7 +21,7 @@ interface Issuer {
   log: (message: string) => void;
 }
 
-/** The clock of this machine can be ahead of the nodes. */
+/** Certificates are backdated by this time, because the clock of this machine can be ahead of the nodes. */
 const clockSkewMs = 300_000;
 
 /** Time until all API servers use a new binding. */

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 
 const rbac = "rbac.authorization.k8s.io";
 
-/** Kubernetes' role `view` has no objects outside of namespaces. */
+/** Allows reading cluster-scoped objects, which Kubernetes' role `view` does not cover. */
 const clusterReader = {
   apiVersion: `${rbac}/v1`,
   kind: "ClusterRole",
@@ -40,8 +40,8 @@ export interface Person {
 }
 
 /**
- * Returns a user that no earlier credentials have, so that new bindings never revive revoked ones. With the longest name,
- * it has the 64 characters that a common name allows.
+ * Returns a user name that no earlier credentials have, so that new bindings never revive revoked credentials. For a
+ * person with the longest allowed name, it has the 64 characters that a common name allows.
  */
 export function newUser({ name, role }: Person): string {
   return `orrery:${role}:${name}:${randomBytes(4).toString("hex").slice(1)}`;

@@ -14,7 +14,7 @@ export async function cephShortage(kubectl: Kubectl, namespace: string): Promise
     listObjects<T>(kubectl, ...words, `--namespace=${namespace}`);
   const [cluster] = await list<CephCluster>("cephclusters.ceph.rook.io");
   if (!cluster) return [`the namespace ${namespace} has no CephCluster`];
-  // Rook does not reconcile a cluster that is about to be deleted.
+  // Rook does not reconcile a cluster that is about to be deleted, and an external cluster has no OSDs here.
   if (cluster.spec?.external?.enable || cluster.spec?.cleanupPolicy?.confirmation) return [];
   const [osds, pools] = await Promise.all([
     list<WorkloadObject>("deployments", "--selector", "app=rook-ceph-osd"),

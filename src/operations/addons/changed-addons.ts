@@ -13,9 +13,9 @@ const settleSeconds = 90;
 const pollSeconds = 3;
 
 /**
- * Kinds that depend on other services, such as an OpenBAO that a reboot has sealed. Unless the object itself changes,
- * it keeps its error after the service is repaired: External Secrets retries after up to 7 minutes, and cert-manager
- * after up to 32 hours.
+ * Kinds whose errors only count if the run has applied the object. They depend on other services, such as an OpenBAO
+ * that a reboot has sealed. Unless the object itself changes, it keeps its error after the service is repaired:
+ * External Secrets retries after up to 7 minutes, and cert-manager after up to 32 hours.
  * Source: github.com/external-secrets/external-secrets (`BuildRateLimiter`); github.com/cert-manager/cert-manager
  * (`shouldBackoffReissuingOnFailure`).
  */
@@ -28,9 +28,9 @@ export interface ChangedAddon {
   /** Whether the run has created a part of it. */
   isNew: boolean;
   timeoutSeconds: number;
-  /** Labels of the objects that have the annotation `pulumi.com/skipAwait`. */
+  /** Kinds and names, as in `Cause.object`, of the objects that have the annotation `pulumi.com/skipAwait`. */
   unawaited: readonly string[];
-  /** Labels of the objects outside its chart that the run has changed. */
+  /** Kinds and names of the objects outside the add-on's chart that the run has changed. */
   applied: readonly string[];
 }
 
@@ -79,10 +79,12 @@ function counts(
     if (unawaited.includes(label)) return false;
     if (workload.test(label)) return true;
     if (retriedLate.test(label) && !applied.includes(label)) return false;
-    // A failed Job stays after its repair, storage recovers slowly, and a push can follow the run.
+    // These kinds never count: a failed Job stays after its repair, storage recovers slowly, and the objects of Argo CD
+    // and Flux can need a Git push that follows the run.
     if (/^(Job|KopiaMaintenance|CephCluster|Volume|GitRepository|Kustomization|Application(Set)?) /.test(label))
       return false;
-    // A new object can wait for a step of the user, such as the initialization of OpenBAO.
+    // Failures in a new add-on do not count, because its objects can wait for a step of the user, such as the
+    // initialization of OpenBAO.
     return state === "failed" && !isNew;
   });
 }

@@ -33,7 +33,10 @@ const shownFields = 4;
 
 const driftDetection = "helm.toolkit.fluxcd.io/driftDetection";
 
-/** Restored objects get the provider's field manager, because guards recognize the objects of a release by it. */
+/**
+ * Restored objects get the field manager of Pulumi's Kubernetes provider, because guards recognize the objects of a
+ * release by it.
+ */
 const manager = "--field-manager=pulumi-kubernetes";
 
 /**

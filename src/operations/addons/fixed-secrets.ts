@@ -8,7 +8,10 @@ import { whenKnown } from "../hooks/hooks.ts";
 import { fieldOf, type KeyChange, keyProblem, placeOf, type SecretContent, textsIn } from "./key-records.ts";
 
 interface KnownKeys {
-  /** Keys that Orrery has deployed, by `<namespace>/<name>` of their Secrets. @default the state shows them */
+  /**
+   * Digests of the encryption keys that Orrery has deployed, by `<namespace>/<name>` of their Secrets. @default only
+   * the Secrets in the state show the deployed keys
+   */
   deployedKeys?: Readonly<Record<string, KeyRecord>>;
   allowDataLoss?: readonly string[];
 }
@@ -42,7 +45,7 @@ export function fixedSecretsHook(
       (await contentOf(step.newInputs))[field],
       (await contentOf(step.oldInputs ?? {}))[field],
     ];
-    // The preflight also asks about a Secret that the run does not write.
+    // The preflight (the checks before the first change) also asks about unchanged Secrets, which need no check.
     if (step.early && planned === stored && (!record || isRecordedKey(record, planned))) return undefined;
     const isEdited = isSetByOtherTool(step.oldOutputs, ["data", field]);
     const change = { secret, planned, stored, isEdited, record, allowDataLoss };

@@ -1,6 +1,7 @@
 /**
  * Helm's release records: Secrets in the release's namespace, one per revision. When an add-on moves to another
- * delivery, they determine what uninstalling the old release deletes.
+ * delivery (the tool that installs it, such as Pulumi or Flux), they determine what uninstalling the old release
+ * deletes.
  * Source: github.com/helm/helm v3.18.6: pkg/action/uninstall.go (if the newest revision is marked as uninstalled, only
  * the records are deleted); v3.20.2, pkg/action/upgrade.go (`prepareUpgrade`
  * accepts a newest record that failed); github.com/pulumi/pulumi-kubernetes v4.32.0, provider/pkg/version/version.go
@@ -78,7 +79,8 @@ export async function protectFromUninstall(place: ReleasePlace, keep: boolean): 
         await kubectl("create", "--filename", file);
         return;
       } catch (error) {
-        // The new owner has just written a record with this name, or an interrupted run has hidden one.
+        // The new owner has just written a record with this name, or an interrupted run has hidden one. Try the next
+        // number.
         if (attempt === attempts || !failedWith(error, "existing-object")) throw error;
         taken = revision;
       }
@@ -104,7 +106,7 @@ export async function revertProtection(place: ReleasePlace): Promise<void> {
   await withRelease(place, "revert the move of", async (kubectl) => {
     const records = await readRecords(kubectl, { release: place });
     const added = records.filter(({ metadata }) => placeholderLabel in metadata.labels);
-    // Helm refuses to uninstall a release without records.
+    // Keep the placeholder if it is the only record, because Helm refuses to uninstall a release without records.
     if (added.length === 0 || added.length === records.length) return;
     await kubectl("delete", "secrets", "--namespace", place.namespace, "--selector", selected);
   });
@@ -151,9 +153,9 @@ const provider = "pulumi-kubernetes";
 const abandonedMs = 3_600_000;
 
 /**
- * Marks interrupted operations on a release as failed, as Helm does when an operation fails. Their record stays pending,
- * and Helm refuses every later upgrade: `another operation (install/upgrade/rollback) is in progress`. Only one run at a
- * time works on a stack, so no Helm is working on an earlier operation of the provider.
+ * Marks interrupted operations on a release as failed, as Helm does when an operation fails. Their record stays
+ * pending, and Helm refuses every later upgrade: `another operation (install/upgrade/rollback) is in progress`. Only
+ * one run at a time works on a stack, so a pending operation of Pulumi's Kubernetes provider cannot still be running.
  * @throws Error if another tool is working on the release, or with kubectl's message
  */
 export async function endInterrupted(place: ReleasePlace): Promise<void> {

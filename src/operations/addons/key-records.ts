@@ -1,4 +1,8 @@
-/** Decides which encryption keys a run records, and whether it can write a key into its Secret. Pure functions. */
+/**
+ * Protects the keys with which add-ons encrypt their data. A key's record is a salted digest in the Pulumi state, which
+ * shows the key that was deployed. Decides which keys a run records, and whether it can write a key into its Secret.
+ * Pure functions.
+ */
 import { cli, needsRealCluster, upWithRefresh } from "../../config/command-name.ts";
 import { isRecordedKey, type KeyRecord, keyRecordOf } from "../../model/addon-records.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../model/facts.ts";
@@ -43,7 +47,7 @@ interface RecordContext {
 
 /**
  * Returns the records of the keys with which add-ons encrypt their data.
- * A deployed key is only recorded if the stack has it too, and no other tool has written it into the Secret.
+ * A deployed key is only recorded if the stack file has the same key, and no other tool has written it into the Secret.
  */
 export function keysToRecord(
   planned: readonly { addon: string; secret: ExpectedSecret; key: string | undefined }[],
@@ -51,7 +55,7 @@ export function keysToRecord(
 ): Record<string, KeyRecord> {
   const storedAt = (place: string) =>
     objects.find(({ kind, metadata }) => kind === "Secret" && `${metadata?.namespace}/${metadata?.name}` === place);
-  // The removal of an add-on can fail.
+  // Keep each record while its Secret is in the state, because the removal of an add-on can fail.
   const next = Object.fromEntries(Object.entries(records).filter(([place]) => storedAt(place)));
   for (const { addon, secret, key } of planned) {
     const [place, field] = [placeOf(secret), fieldOf(secret)];
@@ -59,7 +63,7 @@ export function keysToRecord(
     const isStored = stored !== undefined && textsIn(stored as SecretContent)[field] === key;
     const isProven = stored ? isStored && !isSetByOtherTool(stored, ["data", field]) : !finished.includes(addon);
     const isAccepted = allowDataLoss.includes(keyData(addon, secret)) && (isStored || !stored);
-    // A random salt would differ between a saved plan and its update.
+    // The salt is fixed, because a random salt would differ between a saved plan and its update.
     if (isValid(secret, key) && (isAccepted || (isProven && !record)))
       next[place] = keyRecordOf(addon, `${cluster}/${place}`, key);
     else if (record) next[place] = record;
@@ -67,7 +71,7 @@ export function keysToRecord(
   return next;
 }
 
-/** The keys that a step involves. */
+/** The versions of one encryption key that are compared before its Secret is written. */
 export interface KeyChange {
   secret: ExpectedSecret;
   /** Key in the stack file. */

@@ -34,7 +34,10 @@ async function unmetByProvider(kubectl: Kubectl, provider: KubernetesObject): Pr
   return unmet ?? unmetByPods(live, await listObjects(kubectl, "deployments", ...place));
 }
 
-/** A failed condition only explains a missing version, because it can stay after a successful retry. */
+/**
+ * Returns why the operator has not installed the version; undefined if it has. A failed condition only counts while the
+ * version is missing, because the condition can stay after a successful retry.
+ */
 function unmetByOperator(provider: SeenObject, version: string): string[] | undefined {
   const { status, metadata } = provider;
   const isCurrent = status?.observedGeneration === metadata.generation;

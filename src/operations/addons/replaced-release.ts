@@ -1,6 +1,6 @@
 /**
- * Recognizes a Helm release that another tool has installed in the place of an add-on's. The provider finds a release by
- * its name alone, and uninstalls whatever has it.
+ * Recognizes a Helm release that another tool has installed in the place of an add-on's release. Pulumi's Kubernetes
+ * provider finds a release by its name alone, and would uninstall any release with that name.
  */
 import { cli, upWithRefresh } from "../../config/command-name.ts";
 import { isProvider } from "../../model/field-managers.ts";

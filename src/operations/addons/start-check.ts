@@ -5,7 +5,7 @@ import { tryUntil } from "../../util/wait.ts";
 import { type Kubectl, withKubectl } from "../clients/kubectl.ts";
 
 export interface StartCheck {
-  /** For messages: `Ceph`, `the OSDs of Ceph` and `accepts no writes`. */
+  /** `name`, `awaited` and `harm` are parts of messages, such as `Ceph`, `the OSDs of Ceph` and `accepts no writes`. */
   name: string;
   awaited: string;
   harm: string;

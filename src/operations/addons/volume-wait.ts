@@ -5,7 +5,7 @@ import { describeVolumeCause, volumeCausesOf } from "../observed/platform/volume
 /** Time after which a failure ends the wait. Talos tries again every 30 seconds, and a disk can appear late. */
 const lastingSeconds = 60;
 
-/** @param needs names of user volumes, by node. @throws Error unless all of them become ready */
+/** Waits for user volumes of Talos. @param needs their names, by node. @throws Error unless all of them become ready */
 export function waitForVolumes(
   cluster: RunningCluster,
   needs: ReadonlyMap<string, readonly string[]>,

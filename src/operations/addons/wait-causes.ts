@@ -1,6 +1,6 @@
 /**
- * Reports why a chart or an object is not ready, while the provider waits for it and when that wait fails. Helm itself
- * only reports "context deadline exceeded". All waits in a cluster share one health check.
+ * Reports why a chart or an object is not ready, while Pulumi's Kubernetes provider waits for it and when that wait
+ * fails. Helm itself only reports "context deadline exceeded". All waits in a cluster share one health check.
  */
 
 import { optionalDetail } from "../../model/observation.ts";
@@ -53,7 +53,8 @@ export class WaitCauses {
     const health = wait && !stopSignal()?.aborted && (await this.tryRead([wait, ...this.waits.values()]));
     if (!health) return [];
     const causes = causesFor(wait, health);
-    // A Job that has succeeded at a later attempt is gone too, so the error must be about a hook.
+    // Earlier Job failures only count if Helm's error is about a hook, because a Job that has succeeded at a later
+    // attempt is gone too.
     const earlier = hookFailure.test(error) ? (wait.ofJobs ?? []) : [];
     const kept = earlier.filter(({ object }) => !causes.some((each) => each.object === object && explainsJob(each)));
     const others = causes.filter(({ object }) => !kept.some((each) => each.object === object));

@@ -63,7 +63,7 @@ export function createAuthority(api: Api, talos: string): Authority {
     extension(x509.id_ce_keyUsage, new x509.KeyUsage(digitalSignature | keyCertSign), true),
     extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth, x509.id_kp_clientAuth])),
     extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true }), true),
-    // During a rotation, two authorities have the same name.
+    // During a rotation, two authorities have the same name, and this identifier tells them apart.
     extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(randomBytes(20))),
   ];
   return signed({ subject, keys, extensions, ...validFor(3650) }, subject, keys.privateKey);
@@ -77,7 +77,7 @@ export function extendCertificate({ raw, publicKey }: X509Certificate, issuerKey
   return certificateOf(content, publicKey, issuer, privateKeyOf(atob(issuerKey)));
 }
 
-/** Starts five minutes ago, because the clock of a node can be behind. */
+/** Returns a validity period that starts five minutes ago, because the clock of a node can be behind. */
 export function validFor(days: number): Pick<Client, "fromMs" | "untilMs"> {
   return { fromMs: Date.now() - 300_000, untilMs: Date.now() + days * 86_400_000 };
 }

@@ -36,12 +36,12 @@ function watchedSecret({ name, values }: InstalledAddon): WatchedSecret | undefi
   const secret = hubbleServerSecret;
   if (issuer === "helm") return { ...usual, secret, subject: "Hubble's certificate", section: "hubble" };
   if (issuer !== "cronJob") return undefined;
-  // The job issues certificates for a year, and fails if the CA expires before them.
+  // Cilium's CronJob issues certificates for a year, and fails if the CA expires before them, so warn a year earlier.
   return { secret, keys: ["ca.crt"], earlyDays: 365, subject: "Hubble's CA", section: "hubble-from-argo-cd" };
 }
 
 /**
- * Returns a warning for each such certificate.
+ * Returns a warning for each add-on whose certificate expires soon and is not renewed automatically.
  * @param kubeconfig path of the file
  * @param unread receives a warning for each certificate that cannot be read. @default the caller reports the outage
  */

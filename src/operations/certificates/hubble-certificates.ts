@@ -45,7 +45,7 @@ export async function dueRenewals({ kubeconfig, namespace }: ReleasePlace, value
     const authority = await read(caSecret);
     const ca = parseCertificate(authority?.data?.["ca.crt"]);
     const caKey = authority?.data?.["ca.key"];
-    // The chart also uses a CA that the user has put into this Secret.
+    // The chart also uses a CA that the user has put into this Secret. Only the chart's own self-signed CA is renewed.
     if (!caKey || ca?.subject !== "CN=Cilium CA" || !ca.verify(ca.publicKey)) return [];
 
     const renewalOf = (secret: DataObject | undefined, key: string, settings: string[]): Renewal[] => {
@@ -54,7 +54,7 @@ export async function dueRenewals({ kubeconfig, namespace }: ReleasePlace, value
       const days = Number(valueAt(values, [...settings, "certValidityDuration"]));
       const isDue = certificate.validToDate.getTime() - Date.now() < (days / 3) * 86_400_000;
       if (!isDue) return [];
-      // With the version, the patch fails if the Secret has got another key meanwhile.
+      // With `resourceVersion`, the patch fails if the Secret has got another key meanwhile.
       const { name, resourceVersion } = secret.metadata;
       const patch = { metadata: { resourceVersion }, data: { [key]: extendCertificate(certificate, caKey, days) } };
       return [{ secret: name, apply: () => patchObject(kubeconfig, { type: "secret", name, namespace }, patch) }];

@@ -1,4 +1,7 @@
-/** The record of an unfinished rotation. It is a resource in the stack's state, which the program does not register. */
+/**
+ * The progress of an unfinished rotation of certificate authorities. It is stored as a resource in the stack's state,
+ * which the program does not register.
+ */
 
 export type Api = "talos" | "kubernetes";
 
@@ -11,13 +14,13 @@ export interface Authority {
 }
 
 /**
- * A step of a CA rotation. `accept`: nodes also accept the new authority. `restart`: pods do. `issue`: it signs all
- * certificates. `drop`: nodes refuse the old one.
+ * A step of a CA rotation. `accept`: nodes also accept the new authority. `restart`: pods accept it too. `issue`: the
+ * new authority signs all certificates. `drop`: nodes refuse the old one.
  */
 export type Step = "accept" | "restart" | "issue" | "drop";
 
 export interface RotationRecord {
-  /** APIs in the command. */
+  /** APIs that the user has asked to rotate. */
   apis: Api[];
   /** API whose authority is changing. */
   api: Api;

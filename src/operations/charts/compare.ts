@@ -35,11 +35,14 @@ export interface Rejection {
   isImmutable: boolean;
 }
 
-/** A rejection that depends on other objects of the cluster. */
+/** A rejection that depends on other objects of the cluster, which the same run can still change. */
 export interface Denial extends Rejection {
-  /** Its entry in `unchecked`. */
+  /** The text that reports this denial in `Comparison.unchecked`. */
   doubt: string;
-  /** `rules` are objects such as storage classes and CRDs. A webhook, a quota or a used port can depend on `anything`. */
+  /**
+   * The objects that the denial depends on. `rules` are objects such as storage classes and CRDs. A webhook, a quota or
+   * a used port can depend on `anything`.
+   */
   reads: "rules" | "anything";
 }
 
@@ -155,7 +158,10 @@ function isSame(one: KubernetesObject | undefined, other: KubernetesObject | und
   return one && other ? differences(one, other).length === 0 : one === other;
 }
 
-/** The comparison keeps the replicas of an autoscaler, but Helm resets them in each upgrade. */
+/**
+ * Warns if a chart sets the replicas of an autoscaled workload. The comparison keeps the autoscaler's value, but Helm
+ * resets it in each upgrade.
+ */
 function replicaWarnings({ wanted, result }: Step): string[] {
   const [planned, scaled] = [wanted, result].map(({ spec }) => valueAt(spec, ["replicas"]));
   if (!isBuiltIn(wanted) || typeof planned !== "number" || planned === scaled) return [];
@@ -225,7 +231,8 @@ function failuresOf(
       continue;
     }
     doubts.set(reason, [...(doubts.get(reason) ?? []), result]);
-    // The admission of a pod also depends on its service account, and on the configuration of the control planes.
+    // A rejected pod is no denial, because its admission also depends on its service account, and on the configuration
+    // of the control planes.
     if (!judgment.test(error) || passing.test(error) || result.kind === "Pod") continue;
     const reads = /allocate|denied|quota/.test(error) ? "anything" : "rules";
     denials.push({ object: shown(result), reason, isImmutable: false, reads });

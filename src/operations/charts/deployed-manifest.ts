@@ -15,8 +15,8 @@ export async function deployedManifest(
   { name, namespace }: { name: string; namespace: string },
   parsed?: ParsedDocuments,
 ): Promise<KubernetesObject[] | undefined> {
-  // Accept any value of the label `owner`. After an interrupted move to another delivery, it is not `helm` until the
-  // upgrade begins.
+  // Accept any value of the label `owner`. After an interrupted move of the add-on to another installer, such as Flux,
+  // it is not `helm` until the upgrade begins.
   const records = await withKubectl(kubeconfig, `cannot read the Helm release ${namespace}/${name}`, (kubectl) =>
     readRecords(kubectl, { release: { name, namespace }, owner: "any", except: ["superseded", "uninstalled"] }),
   );

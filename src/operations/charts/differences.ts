@@ -19,7 +19,7 @@ export function differences(before: KubernetesObject, after: KubernetesObject): 
 
 function contentOf(object: KubernetesObject): object {
   const { apiVersion: _, status: __, metadata, ...content } = object;
-  // The API server counts the changes of a DaemonSet in this annotation.
+  // The API server counts the changes of a DaemonSet in this annotation, so it is ignored.
   const { "deprecated.daemonset.template.generation": ___, ...annotations } = ownAnnotations(object);
   return { metadata: { labels: metadata.labels ?? {}, annotations }, ...content };
 }

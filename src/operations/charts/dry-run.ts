@@ -26,7 +26,7 @@ export async function readLive(kubeconfig: KubeconfigText, objects: readonly Kub
   const failure = errors.find((line) => !unknownKind.test(line) || objects.some(isUnread));
   if (failure) throw new Error(`cannot read the objects of the chart: ${failure}`);
   if (errors.length === 0) return found;
-  // If one kind in a file is unknown, `get` prints none of the other objects.
+  // If one kind in a file is unknown, `get` prints none of the other objects, so ask again without that kind.
   const known = objects.filter(
     ({ kind, apiVersion }) => !errors.some((line) => line.includes(`kind "${kind}" in version "${apiVersion}"`)),
   );
@@ -54,7 +54,7 @@ export async function dryRun(
 ): Promise<Trial> {
   const attempt = async (some: readonly KubernetesObject[], validate = "warn"): Promise<Answer> => {
     const answer = await send(kubeconfig, some.map(withoutVersion), verb, "--dry-run=server", `--validate=${validate}`);
-    // kubectl sends no object for which it cannot load the schemas.
+    // kubectl sends no object for which it cannot load the schemas, so try again without validation.
     const isUnsent = validate === "warn" && answer.errors.some((line) => line.includes("error validating data"));
     return isUnsent ? attempt(some, "false") : answer;
   };
@@ -70,7 +70,7 @@ export async function dryRun(
   const single = new Map(retried.map((object, index) => [object, failed.length > 1 ? answers[index] : undefined]));
   // Skip Pod Security warnings, because pod-security.ts checks the enforced level instead.
   for (const text of all.warnings.filter((each) => !each.startsWith("would violate PodSecurity"))) {
-    // kubectl prints each warning once, and without its object.
+    // kubectl prints each warning once, and without its object, so the possible causes are sent again one by one.
     const suspects = objects.filter((object) => canCause(object, text));
     if (suspects.length > 1 && suspects.length <= mostRetries)
       for (const object of suspects) single.set(object, single.get(object) ?? (await attempt([object])));

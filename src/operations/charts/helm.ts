@@ -24,8 +24,8 @@ export interface ChartReference {
 }
 
 /**
- * Runs `work` with the archive of the chart that the provider would install. Helm gets no password from the inputs,
- * because it only accepts one as an argument.
+ * Runs `work` with the archive of the chart that Pulumi's Kubernetes provider would install. Helm gets no password from
+ * the inputs, because it only accepts one as an argument.
  * Source: pulumi-kubernetes v4.32.0, helm_release.go (`resolveChartName`, `locateChart`).
  * @param folder of the project, in which the provider runs
  * @throws Error without Helm's message, which can repeat a token in a URL

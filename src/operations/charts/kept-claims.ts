@@ -1,5 +1,5 @@
 /**
- * Protects the claims of releases whose upgrade could not be checked.
+ * Keeps a chart upgrade that could not be checked from deleting PVCs, by annotating them for Helm or Argo CD.
  * Source: github.com/helm/helm, v3.20.2: pkg/kube/client.go (an upgrade reads the policy from the live object);
  * argo-cd.readthedocs.io/en/stable/user-guide/sync-options.
  */
@@ -19,7 +19,7 @@ const argoOptions = "argocd.argoproj.io/sync-options";
 export interface ReleaseOwner {
   name: string;
   namespace: string;
-  /** Name of its Application. @default Helm applies the chart, and not Argo CD */
+  /** Name of its Argo CD Application. @default Helm applies the chart, and not Argo CD */
   application?: string;
 }
 

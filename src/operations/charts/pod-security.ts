@@ -58,7 +58,8 @@ export async function tryPods(
         const text = error ?? (readsWarnings ? warnings.join("\n") : "");
         const [reason, violated] = /PodSecurity "(\w+):.*/.exec(text) ?? [];
         if (reason && (violated === "baseline" || level !== "baseline")) answers.forbidden.push({ workload, reason });
-        // Quotas and validating webhooks only see a pod that Pod Security has admitted.
+        // Quotas and validating webhooks only see a pod that Pod Security has admitted, so their errors count as a
+        // pass.
         else if (!found(pod) && errors.length > 0 && !/quota|denied/.test(error ?? errors.join()))
           answers.unchecked.push(`Pod Security is unknown for ${titleOf(workload)}: ${error ?? errors[0]}`);
       }

@@ -41,7 +41,7 @@ const settings = /^[ \t-]*(\w[\w.-]*)[ \t]*[:=][ \t]+["']?([^\s"']+)/gm;
 
 /** Returns whether the name of a field, or of a setting in its text, indicates a secret. */
 function hasNamedSecret(path: string, text: string): boolean {
-  // A weak password could be guessed from its checksum.
+  // Checksums are hidden too, because a weak password could be guessed from its checksum.
   if (/checksum/i.test(path)) return true;
   const [, inBrackets, name = inBrackets ?? ""] = lastName.exec(path) ?? [];
   if (canContainSecret(name) && !describesSecret(name, text)) return true;

@@ -50,18 +50,21 @@ export async function unusedClaims(
   );
 }
 
-/** A custom resource can be a database that an operator runs. */
+/** Returns whether an object is a workload, or a custom resource with storage, such as an operator's database. */
 function canRun(object: KubernetesObject | undefined): boolean {
   if (!object) return false;
   return isBuiltIn(object) ? /^(Deployment|StatefulSet|DaemonSet)$/.test(object.kind) : requestsStorage(object);
 }
 
 function replicasOf(object: KubernetesObject | undefined): number {
-  // A StatefulSet that is scaled to zero still has its data.
+  // A StatefulSet that is scaled to zero still has its data, so it counts as one replica.
   return object ? Math.max(1, Number(valueAt(object.spec, ["replicas"]) ?? 1)) : 0;
 }
 
-/** @param leastReplicas of a StatefulSet, which gets its claims back when it is scaled up again */
+/**
+ * Returns the PVCs that an object uses. @param leastReplicas lowest number of replicas to assume for a StatefulSet,
+ * which gets its claims back when it is scaled up again
+ */
 function claimsOf(object: KubernetesObject | undefined, leastReplicas = 0): string[] {
   if (!object || isDefinition(object)) return [];
   const { kind, metadata, spec } = object;

@@ -9,7 +9,7 @@ import { previewRecord } from "./preview-record.ts";
 
 /**
  * Reports the changes of charts, shows them if the run has no summary, and warns about what was not checked.
- * The program itself must call it, because the engine ignores messages from hooks.
+ * The program itself must call it, because Pulumi's engine ignores messages from hooks.
  */
 export function reportChartChanges(releases: readonly ReleaseChanges[]): void {
   const lines = chartLines(releases, isVerbose(), pulumi.runtime.isDryRun() ? "ORRERY_VERBOSE=1" : undefined);

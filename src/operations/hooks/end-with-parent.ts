@@ -1,5 +1,6 @@
 /**
- * Ends this process if Pulumi is killed. The next `up` starts it again, and two of them must not run at the same time.
+ * Ends this process if Pulumi is killed. The next `up` starts the same command again, and two copies must not run at
+ * the same time.
  */
 export function endWithParent(): void {
   const parent = process.ppid;

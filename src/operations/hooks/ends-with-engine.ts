@@ -4,15 +4,16 @@ import { type EngineChannel, engineChannel } from "../sdk-patches/engine-channel
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { exitIfInterrupted, interruptSignal, untilAborted } from "./interrupt.ts";
 
-/** State of a connection that was lost or closed: `connectivityState` of @grpc/grpc-js from `TRANSIENT_FAILURE`. */
+/** `TRANSIENT_FAILURE` in `connectivityState` of @grpc/grpc-js. From this value on, a connection is lost or closed. */
 const lost = 3;
 
 const signals = new WeakMap<object, AbortSignal>();
 
 /**
- * Binds a function to the engine of this run: the tools that it starts are terminated when the engine ends. Hooks run
- * in the process of the program, which can outlive a killed engine: they would continue to drain nodes and delete
- * objects while the next `up` already runs. After Ctrl-C in plain `pulumi up`, the function also fails immediately.
+ * Binds a function to the Pulumi engine of this run: the tools that it starts are terminated when the engine ends.
+ * Hooks run in the process of the program, which can outlive a killed engine: they would continue to drain nodes and
+ * delete objects while the next `up` already runs. After Ctrl-C in plain `pulumi up`, the function also fails
+ * immediately.
  */
 export function endsWithEngine<A extends unknown[], R>(
   work: (...args: A) => R | Promise<R>,

@@ -1,6 +1,6 @@
 /**
- * Reads the command line of the engine that runs this program, because Pulumi tells a program neither its verb nor its
- * flags. This file only exposes the parsed result, because the command line can contain secrets.
+ * Reads the command line of the Pulumi engine that runs this program, because Pulumi tells a program neither its verb
+ * nor its flags. This file only exposes the parsed result, because the command line can contain secrets.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { type EngineCommand, engineCommandOf } from "../../model/engine-command.ts";
@@ -32,8 +32,8 @@ function commandIn(line: CommandLine | undefined): EngineCommand {
 }
 
 /**
- * The Automation API starts the engine of an inline program as a child. Two engines for the same stack can't be told
- * apart.
+ * The Automation API starts the engine of an inline program as a child. Returns that child's command line; undefined if
+ * the stack has several engines, which can't be told apart.
  */
 function inlineEngine(): CommandLine | undefined {
   const engines = childrenRunning("pulumi").filter(({ args }) => {

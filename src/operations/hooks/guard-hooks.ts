@@ -1,4 +1,7 @@
-/** Connects guards to the engine. A preview reports their verdicts, and `up` obeys them. */
+/**
+ * Runs guards (safety checks) as resource hooks of Pulumi's engine. A preview reports their verdicts, and `up` obeys
+ * them. The preflight can also ask a guard before the first change, with a step that it predicts.
+ */
 import * as pulumi from "@pulumi/pulumi";
 import { meaningOf } from "../../model/effects.ts";
 import { decided, type GuardName, guards } from "../../model/guards.ts";

@@ -20,8 +20,8 @@ import { previewRecord, recorded } from "./preview-record.ts";
 import { failIfStrict } from "./strict-preview.ts";
 
 /**
- * Creates a log function for hooks. The program itself must create it, because the engine ignores messages that are
- * logged from within a hook.
+ * Creates a log function for hooks. The program itself must create it, because Pulumi's engine ignores messages that
+ * are logged from within a hook.
  * @param resource that messages are about. @default the stack
  */
 export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): WarningLog {
@@ -37,12 +37,12 @@ export function sendReport(report: Report, about?: pulumi.Resource): void {
   failIfStrict(report);
   const record = previewRecord();
   if (record && about) {
-    // The engine reports a failed registration.
+    // If the resource's registration fails, the engine reports that, so the error is ignored here.
     void bestEffort(whenSettled(about.urn).then((urn) => record.reports.push({ report, urn })));
   } else record?.reports.push({ report });
 }
 
-/** Like {@link hookLog}, for data, and a text that plain Pulumi shows if the run has no summary. */
+/** Like {@link hookLog}, but the function sends a report. It also logs a text if the run has no closing summary. */
 function reportLog(): (text: string, report: Report, about?: pulumi.Resource) => void {
   return AsyncResource.bind((text: string, report: Report, about?: pulumi.Resource) => {
     if (!previewRecord()) void pulumi.log.info(text, about);

@@ -1,6 +1,7 @@
 /**
- * Ctrl-C in plain `pulumi up`. The engine waits for its running hooks, but its language host interrupts the program that
- * serves them, and kills it five seconds later. Without an answer, the engine only reports a lost connection.
+ * Makes running hooks fail with a clear message after Ctrl-C in plain `pulumi up`. The engine waits for its running
+ * hooks, but its language host interrupts the program that serves them, and kills it five seconds later. Without an
+ * answer, the engine only reports a lost connection.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/cmd/pulumi-language-nodejs/main.go (`execRuntime`).
  */
 import { setMaxListeners } from "node:events";

@@ -1,7 +1,7 @@
 /**
- * Enforces refusals that could not stop the whole run in advance. Only the engine knows which targets of an update have
- * a change, and without its command line the run can also be a destroy. So such a run continues, and an update is
- * refused at each step that a refusal is about.
+ * Enforces refusals that could not stop the whole run in advance. Only Pulumi's engine knows which resources of an
+ * update with `--target` change. And if Orrery cannot read the engine's command line, the run may be a destroy. So such
+ * a run continues, and an update is refused at each step that a refusal is about.
  */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
@@ -15,7 +15,10 @@ import { failForRefusals } from "./strict-preview.ts";
 
 export interface PassedRefusal extends Refused {
   guard: GuardName;
-  /** Beginnings of the names of the resources in `PlatformAddons` that it is about. @default all of the guard's */
+  /**
+   * Beginnings of the names of the resources in `PlatformAddons` that it is about. @default all resources that the
+   * guard's `affects` names
+   */
   prefixes?: readonly string[] | undefined;
 }
 
@@ -31,9 +34,9 @@ export function affects({ guard, prefixes }: PassedRefusal, operation: Operation
 class PassedRefusals {
   /** Returns whether a deletion is known to belong to an update. */
   isUpdate = (): boolean => false;
-  /** Returns why the deletion guard would refuse a destroy. */
+  /** Returns why the deletion guard (the component that protects a stack) would refuse a destroy. */
   destroyProblem = async (): Promise<string | undefined> => undefined;
-  /** Whether the run empties a broken node, which can be the way out of a refusal. */
+  /** Whether the run reinstalls a broken node. That can be the way out of a refusal, so refusals are then ignored. */
   isReplacing = false;
   private readonly refusals: PassedRefusal[] = [];
   /** Types and names of the resources since {@link watch}. */
@@ -68,7 +71,10 @@ class PassedRefusals {
     });
   }
 
-  /** No hook can be added to a resource that leaves the plan, so its stored guards call this. */
+  /**
+   * Enforces the refusals for a deletion. No hook can be added to a resource that has left the program, so the guard
+   * hooks that the state lists for it call this.
+   */
   beforeDeletion(urn: string): void {
     if (this.isUpdate() && !this.planned.has(`${fullTypeOf(urn)} ${nameOf(urn)}`)) this.enforce("delete", urn);
   }

@@ -1,4 +1,7 @@
-/** Fails a preview of plain Pulumi for its refusals, if its command or the user requests that. */
+/**
+ * Fails a preview of plain Pulumi if a guard refuses a change. This strict mode depends on the Pulumi command and on
+ * `ORRERY_FAIL_ON_REFUSAL`.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { verdictOfChange, verdictsOfUpgrade } from "../../model/effects.ts";

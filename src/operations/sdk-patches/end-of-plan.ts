@@ -1,10 +1,11 @@
 /**
- * Runs callbacks before and after the engine plans its deletions.
- * The engine plans deletions after the program has returned, and no hook follows the last one. The SDK meanwhile waits in
- * one call, after whose answer the engine still accepts messages until the program ends. Pulumi has no public callback
- * for the end of a program or of its plan, so this file wraps that call.
+ * Runs callbacks before and after Pulumi's engine plans its deletions.
+ * The engine plans deletions after the program has returned, and no hook follows the last one. The SDK meanwhile waits
+ * in one call, after whose answer the engine still accepts messages until the program ends. Pulumi has no public
+ * callback for the end of a program or of its plan, so this file wraps that call.
  * Delete this file when a program can register callbacks for both.
- * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`SignalAndWaitForShutdown`, `Cancel`).
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`SignalAndWaitForShutdown`,
+ * `Cancel`).
  */
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -41,7 +42,7 @@ export function deleteNothingAfterErrors(): void {
   if (!store || !monitor || !signal || pulumi.runtime.isDryRun()) return;
   const errors = store.logErrorCount;
   const hasUnlogged = watchUnloggedErrors(store);
-  // Rejections are reported after the microtasks that cause them.
+  // Wait one turn of the event loop, because rejections are reported after the microtasks that cause them.
   monitor.signalAndWaitForShutdown = (request, answer) =>
     void nextTurn().then(() =>
       store.logErrorCount === errors && !hasUnlogged() ? signal(request, answer) : answer(null),
@@ -54,7 +55,7 @@ function watchUnloggedErrors(store: RunStore): () => boolean {
   const note = (reason: unknown): void => {
     hasError ||= inlineRun() === store && hasConnectionCode(reason);
   };
-  // However a run ends, the SDK then removes its own listeners.
+  // However a run ends, the SDK then removes its own listeners. That is the signal to remove these too.
   const stop = (event: string | symbol): void => {
     if (event !== "uncaughtException" || inlineRun() !== store) return;
     process.off("removeListener", stop).off("unhandledRejection", note);

@@ -12,7 +12,8 @@ const watched = new WeakSet<object>();
 
 /**
  * Marks a transform that changes no inputs, so that {@link hasEngineTransforms} ignores it. The run must already have a
- * hook. The SDK registers the transform with its resource, and adds the wrapper synchronously.
+ * hook, so that the SDK's callback server exists. When the SDK registers the transform, it synchronously adds a wrapper
+ * to its callbacks, which this function remembers.
  */
 export function ownTransform(transform: pulumi.ResourceTransform): pulumi.ResourceTransform {
   ownTransforms.add(transform);

@@ -21,7 +21,7 @@ export function withoutStackTrace(reason: unknown, message = causeOf(reason)): u
   return Object.assign(reason, new RunError(message), { message });
 }
 
-/** The SDK adds a prefix for each resource that a rejected output has reached. */
+/** Returns the message without the prefixes that the SDK adds for each resource that a rejected output has reached. */
 function causeOf(reason: unknown): string {
   return messageOf(reason).replace(/^(error serializing property "[^"]*": )+/, "");
 }

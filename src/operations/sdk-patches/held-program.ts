@@ -1,7 +1,8 @@
 /**
- * Keeps an inline program open for work that can still fail it. Pulumi has no public way to fail an inline program that
- * has already returned. Its `rpcKeepAlive` can only delay the end, so this file changes the private promise `rpcDone`.
- * Delete this file when the SDK accepts a promise that a program must wait for, and fails the program if it rejects.
+ * Keeps an inline program (one that Pulumi's Automation API runs in this process) open for work that can still fail it.
+ * Pulumi has no public way to fail an inline program that has already returned. Its `rpcKeepAlive` can only delay the
+ * end, so this file changes the private promise `rpcDone`. Delete this file when the SDK accepts a promise that a
+ * program must wait for, and fails the program if it rejects.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
@@ -59,7 +60,8 @@ export function holdProgram(): Hold {
       hideStatusCode(reason);
       if (isFailing) return;
       isFailing = true;
-      // The hold may have been released, and a failed call empties the list of open calls, even after this line.
+      // Block the SDK's wait itself: the hold may have been released, and a failed call empties the list of open calls,
+      // even after this line.
       const unblock = waits.block();
       if (await hasReturned) {
         // After this turn, the SDK waits for the open calls.

@@ -13,8 +13,9 @@ interface Inherited {
 }
 
 /**
- * Applies the stack transformations that were registered after a component to its future children. Otherwise, they would
- * lack the hooks that guard a cluster, and the deletion guard would not depend on them.
+ * Applies the stack transformations that were registered after a component to its future children. Otherwise, they
+ * would lack the hooks that guard a cluster, and the deletion guard (the component that must be deleted first) would
+ * not depend on them.
  */
 export function inheritLateTransformations(component: pulumi.Resource): void {
   const own = component as Inherited;

@@ -1,7 +1,7 @@
 /**
- * Fails an inline program that has lost its engine, and manages its connections.
- * The Automation API has no public way to configure its connections to the engine, or to check that an inline program has
- * run to its end. This file wraps the private `LanguageServer`.
+ * Fails an inline program (one that runs in this process) that has lost Pulumi's engine, and manages its connections.
+ * The Automation API has no public way to configure its connections to the engine, or to check that an inline program
+ * has run to its end. This file wraps the private `LanguageServer`.
  * Delete this file when that server fails a run after a gRPC error, retries its first connection, and closes its
  * connections.
  */
@@ -32,7 +32,7 @@ interface LanguageServer {
 }
 
 const require = createRequire(import.meta.url);
-/** Connections are shared within one copy of the library, so it must be the SDK's. */
+/** Loads the SDK's own copy of the gRPC library, because connections are only shared within one copy. */
 const requireAsSdk = createRequire(require.resolve("@pulumi/pulumi/package.json"));
 let watched = false;
 

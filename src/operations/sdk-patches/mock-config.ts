@@ -49,7 +49,8 @@ export function supplyConfig(mocks: object, supplier: Supplier): void {
     PULUMI_CONFIG: {
       get: () => JSON.stringify({ ...supplied().values, ...own }),
       set(text: string) {
-        // `setConfig` writes back all that it has read, which must not reach the test of another stack.
+        // `setConfig` writes back all that it has read, so drop the supplied values, which must not reach the test of
+        // another stack.
         const { values } = supplied();
         const entries = Object.entries<string>(JSON.parse(text || "{}"));
         own = Object.fromEntries(entries.filter(([key, value]) => own[key] === value || values[key] !== value));

@@ -1,6 +1,6 @@
 /**
- * The process that the language host starts for plain `pulumi`. If an SDK changes these details, only the messages after
- * Ctrl-C are worse, so the program does not refuse it.
+ * Detects the process that Pulumi's language host starts for a program under plain `pulumi`. If an SDK changes these
+ * details, only the messages after Ctrl-C are worse, so Orrery does not refuse such an SDK.
  * Pulumi has no public way to ask whether a program has its own process, and the exit code is private to its runner.
  * Delete this file when the SDK offers both.
  * Source: github.com/pulumi/pulumi, v3.279.0: sdk/nodejs/cmd/run/index.ts.

@@ -1,8 +1,8 @@
 /**
- * Shows a guard the dependencies of each resource before the engine gets them. A transformation lacks those of the inputs,
- * and no hook runs for an unchanged resource, so this file wraps the call.
- * Delete this file when the engine refuses a dependency on an excluded creation, as it does with `--target`, and follows
- * the aliases in the dependencies of a resource that it leaves out.
+ * Shows a guard the dependencies of each resource before Pulumi's engine gets them. A transformation does not see the
+ * dependencies that come from inputs, and no hook runs for an unchanged resource, so this file wraps the SDK's call
+ * `registerResource`. Delete this file when the engine refuses a dependency on an excluded creation, as it does with
+ * `--target`, and follows the aliases in the dependencies of a resource that it leaves out.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`validateSteps`).
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -63,7 +63,8 @@ export function guardRegistrations(guard: RegistrationGuard): void {
   };
   const register = monitor.registerResource.bind(monitor);
   const store = currentRun();
-  // With `--parallel 1`, all later calls of the process wait for the answer, even those of other runs.
+  // With `--parallel 1`, all later calls of the process wait for the answer, even those of other runs, so a refused
+  // resource must get one.
   const isAwaited = inlineRun() !== undefined && pulumi.runtime.serialize();
   let refusal: Error | undefined;
   let isEnded = false;
@@ -80,12 +81,14 @@ export function guardRegistrations(guard: RegistrationGuard): void {
     const hold = holdOf(store);
     if (!refusal) {
       refusal = new pulumi.RunError(problem);
-      // The SDK prints the stack trace of an error that comes after the program has returned.
+      // The SDK prints the stack trace of an error that comes after the program has returned, so replace it with the
+      // message.
       refusal.stack = problem;
       hold?.fail(refusal);
       isEnded = endRegistrations(store, refusal) || hold !== undefined;
     }
-    // An answer with the error would reject the outputs with another one, which has a stack trace.
+    // Throw instead of answering: an answer with the error would reject the outputs with another error, which has a
+    // stack trace.
     if (!isEnded || isAwaited || hold?.awaitsOutputs()) throw refusal;
   };
 }

@@ -34,14 +34,14 @@ function wrapHandlersOf(event: string): void {
   const seen = new WeakSet<Handler>();
   process.on("newListener", (added, listener: Handler) => {
     const run = inlineRun();
-    // Wrapped handlers are also reported when they are added.
+    // Adding the wrapper below emits `newListener` again, so skip the listeners that are already wrapped.
     if (run === undefined || added !== event || seen.has(listener)) return;
     seen.add(listener);
     let isNotified = false;
     const own = Object.assign(
       (...args: unknown[]) => {
         const cause = inlineRun();
-        // The first error ends the program, and usually causes many more.
+        // The first error ends the program, and usually causes many more, which are dropped.
         if (isNotified || (cause !== undefined && cause !== run)) return;
         isNotified = cause === run;
         listener(...args);

@@ -26,7 +26,7 @@ export function inlineRun(): RunStore | undefined {
   return sdk.asyncLocalStorage?.getStore();
 }
 
-/** Returns the data of the current run. A program that the CLI runs has its own process. */
+/** Returns the data of the current run. A program that the Pulumi CLI runs has its own process. */
 export function currentRun(): RunStore {
   return inlineRun() ?? sdk.globalStore ?? {};
 }

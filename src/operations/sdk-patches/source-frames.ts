@@ -28,6 +28,7 @@ export function withoutOwnFrames(frames: Frame[]): Frame[] {
   const isOwn = (frame: Frame): boolean =>
     Boolean(frame?.uri.startsWith(ownFolder) && !frame.uri.startsWith(`${ownFolder}node_modules/`));
   if (isOwn(frames.find((frame) => frame && !frame.module?.startsWith("@pulumi")))) return [];
-  // The SDK selects a frame by its position, and the engine skips those of the runtime.
+  // Mark Orrery's frames as the runtime's, which the engine skips. They cannot be removed, because the SDK selects a
+  // frame by its position.
   return frames.map((frame) => (frame && isOwn(frame) ? { ...frame, origin: "runtime" } : frame));
 }

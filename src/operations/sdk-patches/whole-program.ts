@@ -1,9 +1,8 @@
 /**
- * Ensures that a program only succeeds if all its resources have reached the engine.
- * Pulumi has no public way to learn that a call to the engine was lost, or to wait until all registrations have
- * succeeded. This file watches the private `terminated`, and calls the private `waitForRPCs`.
- * Delete this file when the SDK fails such a program before the engine starts to delete, and also one whose resources
- * wait for each other.
+ * Ensures that a program only succeeds if all its resources have reached Pulumi's engine. Pulumi has no public way to
+ * learn that a call to the engine was lost, or to wait until all registrations have succeeded. This file watches the
+ * private `terminated`, and calls the private `waitForRPCs`. Delete this file when the SDK fails such a program before
+ * the engine starts to delete, and also one whose resources wait for each other.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
@@ -53,7 +52,7 @@ export function registerAllResources<T>(build: () => Promise<T>): Promise<T> {
     // Waits until the engine has answered every call. The types of the SDK do not include this function.
     const { waitForRPCs } = pulumi.runtime as unknown as { waitForRPCs(): Promise<void> };
     await waitForRPCs();
-    // Rejections are reported after the microtasks that cause them.
+    // Wait one turn of the event loop, because rejections are reported after the microtasks that cause them.
     await new Promise(setImmediate);
     // The user's program can add resources after this has returned.
     deleteNothingAfterErrors();
@@ -94,17 +93,19 @@ export async function unlessLost<T>(
   };
   const forget = watchTermination(store, lose);
   process.prependListener("unhandledRejection", note);
-  // The SDK reports success to the engine when the process has nothing left to do, even if resources still wait.
+  // The SDK reports success to the engine when the process has nothing left to do, even if resources still wait, so
+  // fail first.
   const stall = (): void => end(new pulumi.RunError(stalled));
   if (isOwnProcess) process.once("beforeExit", stall);
   try {
     return await Promise.race([work(lost, end), lost]);
   } catch (error) {
-    // Each call that ends makes the SDK close its connection, also the new one for this error.
+    // Wait until all open calls have failed: each makes the SDK close its connection, even the new connection that
+    // would report this error.
     if (store.terminated && !inlineRun()) await sleep(callsEndMs);
     throw error;
   } finally {
-    // In its own process, calls of the program can still fail after it has ended.
+    // In its own process, calls of the program can still fail after it has ended, so the listener stays.
     if (!isOwnProcess) process.off("unhandledRejection", note);
     process.off("beforeExit", stall);
     if (!isOwnProcess || !store.terminated) forget();

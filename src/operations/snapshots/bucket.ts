@@ -128,13 +128,16 @@ export class Bucket {
     return this.request("download", key, { timeoutMs: transferMs }, save);
   }
 
-  /** Also succeeds if the object does not exist. A rehearsal leaves all cleaning to production. */
+  /**
+   * Also succeeds if the object does not exist. Does nothing in a rehearsal (a trial recovery that uses production's
+   * bucket).
+   */
   async delete(key: string): Promise<void> {
     if (isRehearsal()) return;
     await this.request("delete", key, { method: "DELETE" }, textOf);
   }
 
-  /** Object Lock requires a checksum, and MD5 is the one that all services accept. */
+  /** Uploads with a checksum, which Object Lock requires. MD5 is the algorithm that all services accept. */
   private async put(key: string, body: Blob, timeoutMs: number): Promise<void> {
     const hash = createHash("md5");
     for await (const chunk of body.stream()) hash.update(chunk);
@@ -190,7 +193,10 @@ export class Bucket {
   }
 }
 
-/** Returns the server for an endpoint. The lab replaces all that are not on this machine; undefined if it is closed. */
+/**
+ * Returns the server for an endpoint. In Orrery's simulated lab, the lab's server replaces every endpoint that is not
+ * on this machine; the result is undefined if the lab is not running.
+ */
 export function serverOf(endpoint: string, isLab = "ORRERY_LAB" in process.env): string | undefined {
   return isLab && new URL(endpoint).hostname !== "127.0.0.1" ? process.env.ORRERY_LAB_BUCKETS : endpoint;
 }

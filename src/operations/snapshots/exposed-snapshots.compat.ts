@@ -1,4 +1,7 @@
-/** Warnings about snapshots that are encrypted with the public password. */
+/**
+ * Warns about etcd snapshots that an earlier version of Orrery has encrypted with the "public password": the same one
+ * for all clusters, which anyone can compute.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";

@@ -1,7 +1,8 @@
 /**
- * Name of the folder with a rehearsal's states.
- * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must only
- * read there. The folder is in its clone, and a variable tells each process that it uses these states.
+ * Name of the folder with a rehearsal's Pulumi states.
+ * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must
+ * only read there. The folder is in the rehearsal's Git clone of the site, and a variable tells each process that it
+ * uses these states.
  */
 export const rehearsalFolder = "rehearsal";
 export const rehearsalVariable = "ORRERY_REHEARSAL";

@@ -24,7 +24,7 @@ export async function errorCodeIn(xml: string): Promise<string | undefined> {
 }
 
 async function parse(xml: string, { validate = false } = {}): Promise<Reply> {
-  // Most commands never contact a bucket.
+  // Loaded on demand, because most commands never contact a bucket.
   const { XMLParser } = await import("fast-xml-parser");
   const parser = new XMLParser({
     // Keys such as `007` and ` a ` must not change.
@@ -37,7 +37,7 @@ async function parse(xml: string, { validate = false } = {}): Promise<Reply> {
   try {
     return parser.parse(xml.trim(), validate);
   } catch {
-    // A proxy can respond with any page.
+    // A proxy can respond with any page, which counts as neither a listing nor an S3 error.
     return {};
   }
 }

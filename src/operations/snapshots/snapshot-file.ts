@@ -42,7 +42,7 @@ export async function decrypt(name: string, file: string, target: string, keys: 
       try {
         decrypter.addIdentity(identity);
       } catch {
-        // The error of the library contains the key.
+        // The library's error is not passed on, because it contains the key.
         throw new Error(`cannot decrypt snapshot ${name}: a private key has a wrong checksum; copy it again`);
       }
     }
@@ -152,7 +152,7 @@ export async function requireFrom(name: string, file: string, cluster: string, {
 }
 
 async function copy(file: string, target: string, steps: Transform[] = [], start = 0): Promise<void> {
-  // If this throws, no stream may exist yet: nothing would handle its errors.
+  // Open the output first: if that throws, nothing would handle the errors of a read stream that already exists.
   const output = fileStream(target);
   await pipeline([createReadStream(file, { start }), ...steps, output]);
 }

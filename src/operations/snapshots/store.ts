@@ -34,7 +34,7 @@ export class Store {
     return this.bucket.locationOf(this.keyOf(""));
   }
 
-  /** Returns the snapshots, oldest first. A copy in `kept` stands in for a deleted one. */
+  /** Returns the snapshots, oldest first. A copy in the folder `kept` is only listed if its original was deleted. */
   async list(): Promise<StoredSnapshot[]> {
     const prefix = this.keyOf("");
     const found = (await this.bucket.list(prefix)).flatMap(({ key, time }) => {
@@ -60,7 +60,7 @@ export class Store {
   }
 }
 
-/** Returns the store; undefined without settings, or if it belongs to a lab that is closed. */
+/** Returns the store; undefined without settings, or if it belongs to a simulated lab that is not running. */
 export function openStore(access: StoreAccess | undefined, isLab?: boolean): Store | undefined {
   return access && serverOf(access.endpoint, isLab) ? new Store(access) : undefined;
 }
