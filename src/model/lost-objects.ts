@@ -21,8 +21,8 @@ interface ObjectType {
   id: (inputs: Bag, resources: Resource[]) => string | undefined;
   /**
    * Inputs that show whether an object with the same ID belongs to this stack. VMs have the cluster in their tags and
-   * description. Files have no such inputs: their content is only compared when they are created again. @default
-   * unknown
+   * description. Files have no such inputs: their content is only compared when they are created again.
+   * @default unknown
    */
   marks?: string[];
   /**
