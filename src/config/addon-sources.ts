@@ -27,7 +27,10 @@ export function addonLists(cluster: unknown): { keys: string[]; addons: Addons }
   });
 }
 
-/** Writes `{ file: name }` in the manifests of a cluster as `@name`, in place. Patches have both forms. */
+/**
+ * Writes `{ file: name }` in the manifests of a cluster as `@name`, in place, so that manifests accept the same two
+ * spellings as patches.
+ */
 export function respellFiles(cluster: unknown): void {
   const addons = addonLists(cluster).flatMap((list): unknown[] => Object.values(list.addons));
   const isFile = (entry: unknown): entry is { file: string } =>
@@ -55,7 +58,7 @@ export function readAddonFiles(cluster: object, readFile: PatchReader, readChart
       addon.manifestFiles = { ...addon.manifestFiles, [entry]: objects };
       report(problem, "manifests", index);
     }
-    // The plan refuses folders in downstream clusters.
+    // The chart folder of a downstream cluster's add-on is not read, because a later check refuses it.
     if (addon.chart?.path === undefined || at[0] === "downstream") continue;
     const { chart, problem } = chartIn(addon.chart.path, readChart);
     if (chart) addon.localChart = chart;

@@ -102,7 +102,7 @@ export const clusterAddon = addonSettings.extend({
   provides: providedElsewhere.optional(),
 });
 
-/** An add-on of a downstream cluster has the same keys. The plan refuses those that no engine can follow. */
+/** An add-on of a downstream cluster has the same keys. The plan refuses keys that it cannot deploy there. */
 export const downstreamAddon = clusterAddon;
 
 export type Manifest = z.output<typeof manifest>;
@@ -118,7 +118,7 @@ export interface LocalChart {
 
 /** An add-on with the content of the files that it names. */
 export type ClusterAddon = z.output<typeof clusterAddon> & {
-  /** Objects by their entries in `manifests`. */
+  /** The Kubernetes objects of each file, by the entry of `manifests` that names the file. */
   manifestFiles?: Record<string, Manifest[]>;
   /** Undefined without `chart.path`, or if its folder cannot be read. */
   localChart?: LocalChart;

@@ -10,7 +10,7 @@ import { located, type Problem } from "./problems.ts";
 
 type Level = "error" | "warning";
 
-/** The preview of `up` and the update itself can find the same problem. */
+/** The annotations that were already written. The preview of `up` and the update can find the same problem. */
 const written = new Set<string>();
 
 export function annotateProblems(level: Level, problems: readonly Problem[]): void {

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { pemBundle } from "./certificate.ts";
 import { keysIn } from "./public-keys.ts";
 
-/** Public key of examples. */
+/** The public key in Orrery's examples. A site with a real S3 endpoint must not use it. */
 export const exampleKey = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 const exampleEndpoint = "https://s3.example.net";
 
@@ -80,7 +80,7 @@ export const bucketSettings = z.strictObject({
   ping: z.boolean().optional(),
 });
 
-/** Each one divides a day. */
+/** The allowed intervals between backups, in hours. Each is a divisor of 24. */
 const dataEveryHours = z.literal([1, 2, 3, 4, 6, 8, 12, 24]);
 
 export const siteBackup = bucketSettings
@@ -128,12 +128,14 @@ export const clusterBackup = z.strictObject({
   exclude: z.array(excludedName).optional(),
   /**
    * Volumes whose files are all replaced or mostly deleted between two backups, such as a folder with the latest dump.
-   * Orrery never [doubts their backups](backups.md#if-a-volume-seems-emptied), so it doesn't notice if they are emptied. @default none
+   * Orrery doesn't [check their backups for lost files](backups.md#if-a-volume-seems-emptied), so it doesn't notice if
+   * these volumes are emptied. @default none
    */
   changingVolumes: z.array(itemName).optional(),
   /**
-   * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them, and only keep their
-   * latest values. Those of a volume's Helm release, and `cert-manager/cluster-ca`, need no entry. @default none
+   * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them, and only keep
+   * their latest values. Secrets of the Helm release that a volume belongs to, and `cert-manager/cluster-ca`, need no
+   * entry. @default none
    */
   secrets: z.array(itemName).optional(),
   /**
@@ -148,7 +150,8 @@ export const clusterBackup = z.strictObject({
 export const downstreamBackup = clusterBackup.extend({
   /**
    * ID of [its own access key](backups.md#an-access-key-for-one-cluster) for the bucket. Its secret is
-   * `orrery:backupSecretKey-<cluster>`. The management cluster's ID shares that key, which opens all its backups.
+   * `orrery:backupSecretKey-<cluster>`. If you set the management cluster's key ID here, this cluster gets that key,
+   * and can read and delete all of the management cluster's backups.
    * @default required if the cluster has data to back up
    */
   accessKeyId: bucketSettings.shape.accessKeyId.optional(),

@@ -19,7 +19,10 @@ const names: Record<string, string> = {
 /** Matches invisible characters, and those that look like others. */
 export const oddCharacters = new RegExp(`[${Object.keys(names).join("")}]`, "g");
 
-/** Japanese, Persian and other scripts need these characters. Schemas still refuse them in names. */
+/**
+ * Matches letters of non-Latin scripts. Texts with them are not checked, because Japanese, Persian and other scripts
+ * need some of the characters above. Schemas still refuse those characters in names.
+ */
 const otherScript = /[^\P{L}\p{Script=Latin}]/u;
 
 const quoted = /^[\u201c\u201d\u201e\u2018\u2019](.*?)[\u201c\u201d\u2018\u2019]?$/;
@@ -56,7 +59,7 @@ export function withoutOddCharacters(
 }
 
 function cleanText(text: string, path: PropertyKey[]): { value: string; problems: Problem[] } {
-  // Longer texts, such as manifests, can contain them intentionally.
+  // Texts with several lines, such as manifests, are not checked, because they can contain such characters on purpose.
   if (text.includes("\n")) return { value: text, problems: [] };
   const at = { path: pathOf(path), value: text };
   const [odd] = (!otherScript.test(text) && text.match(oddCharacters)) || [];

@@ -64,7 +64,8 @@ function checkCached(path: string, file: string): CheckedFile {
     );
   const yaml = readYaml(text);
   const asWritten = check(yaml);
-  // Joining a secret that YAML has split at a comma only changes the messages, and never whether the file is valid.
+  // YAML splits `{ password: ab,cd }` at the comma, and an error would then show `cd` as a key. So an invalid file is
+  // checked again with such parts joined. That only changes the messages, and never whether the file is valid.
   const rejoined =
     asWritten.problems.length > 0 && yaml.content !== undefined ? readYaml(text, joinSplitSecrets) : yaml;
   const joined = isDeepStrictEqual(rejoined.content, yaml.content) ? asWritten : check(rejoined);
@@ -210,7 +211,7 @@ function settingPlace(name: string): string | undefined {
   return Object.hasOwn(sharedSchema.shape, name) ? `${name} in ${sharedKey}` : undefined;
 }
 
-/** Reports secrets of providers, which the program does not read: `proxmoxve:apiToken`. */
+/** Reports a plain-text secret under a key outside Orrery's namespace, such as `proxmoxve:apiToken`. */
 function foreignSecret(key: string, value: unknown, file: string): Problem[] {
   if (typeof value !== "string" || !isPlainSecret(key.replace(/^.*:/, ""), value)) return [];
   const hint = "remove it and replace the secret; docs/first-cluster.md describes where credentials belong";
@@ -239,7 +240,8 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     if (key === sharedKey || key === clusterKey || (isObject(value) && "secure" in value)) return [];
     // The namespace is ignored, because Pulumi prefixes a key that has no namespace with the project's name.
     const name = key.replace(/^.*:/, "");
-    // Elsewhere, a URL without a token in its path can be the user's own, such as that of a dashboard.
+    // Outside Orrery's namespace, a URL only counts as a secret if its path has a token. Other URLs can be the user's
+    // own settings, such as that of a dashboard.
     const isOwnUrl = !key.startsWith(`${namespace}:`) && !/^https?:\/\/[^/]+\/.*\w{20}/.test(String(value));
     const isSecret = isSecretKey(name, isOwnUrl ? "" : String(value)) || isReceiverKey(name, config[clusterKey]);
     if (typeof value !== "object" && value !== "" && isSecret)

@@ -44,7 +44,9 @@ export function checkShared(value: unknown, file: string, written = asParsed): C
   };
 }
 
-/** The cluster's name defaults to the stack's. */
+/**
+ * Checks the value of `orrery:cluster`, and reads the files that it names. The cluster's name defaults to the stack's.
+ */
 export function checkCluster(
   value: unknown,
   file: string,
@@ -70,7 +72,9 @@ export function checkCluster(
   return { config: config && { ...config, name }, problems: locate([...problems, ...wrongName], file, clusterKey) };
 }
 
-/** @param other the object in the other type of stack file */
+/**
+ * @param other key and fields of `orrery:shared` when checking a cluster, and vice versa, for hints on misplaced keys
+ */
 function check<S extends z.ZodType>(
   schema: S,
   found: unknown,

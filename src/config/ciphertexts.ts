@@ -36,7 +36,7 @@ export function unencryptedSecrets(stack: string, text: string): Problem[] {
       .map(({ path }) => {
         const place = joinPath(key, pathOf(path));
         const target = path.length > 0 ? `--path '${place}'` : key;
-        // In the lab, the command would only set the secret of the lab.
+        // The hint has no `--lab`, because the command would then only set the secret for the simulated lab.
         const command = `${orrery("exec", { lab: false })} pulumi config set --secret ${target} --stack ${stack}`;
         return {
           file: stackFileName(stack),

@@ -93,7 +93,10 @@ const externalNetwork = z.strictObject({
   vlanId: z.number().int().min(1).max(4094).optional(),
   /** MTU of the network. @default 1500 */
   mtu: z.number().int().min(1280).max(65_520).default(1500),
-  /** One range per address family. The node with suffix S gets address number S of each, unless you set `addresses`. */
+  /**
+   * One range per address family. The node with suffix S (its number in the cluster) gets address number S of each,
+   * unless you set `addresses`.
+   */
   nodeSubnets: z.array(cidr).min(1).max(2),
   /** One per range of `nodeSubnets`. */
   gateways: z.array(ipAddress).min(1).max(2),
@@ -135,7 +138,10 @@ const externalNetwork = z.strictObject({
 
 /** Schema of `orrery:cluster` in `Pulumi.<name>.yaml`. Only `id` and `release` are required, and `network` if `orrery:shared` has no `sdn`. */
 export const clusterSchema = z.strictObject({
-  /** Addresses, VM IDs, MAC addresses, VNet, VNI and ASN follow from it. It cannot change while the cluster is deployed. */
+  /**
+   * Number of the cluster, from which its addresses, VM IDs, MAC addresses, VNet, VNI and ASN are derived. It cannot
+   * change while the cluster is deployed.
+   */
   id: z.number().int().min(1).max(254),
   /** Name of a release in `orrery:shared`. */
   release: z.string(),

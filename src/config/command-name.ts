@@ -1,6 +1,7 @@
 /**
- * Builds the commands that messages suggest. They fit the lab, the folder and the user's own program. Only for messages:
- * a command must not become part of a resource or of a generated file.
+ * Builds the commands that error messages and hints suggest. They repeat the user's `--lab` and `--folder`, and use the
+ * Pulumi CLI where the user's own program defines the cluster. Use them only in messages: they depend on how Orrery was
+ * called, so they must not become part of a resource or of a generated file.
  */
 import { sep } from "node:path";
 import { hasArguments, hintedSite, hintedStack, invocation, isAboutOtherStack } from "./hint-context.ts";
@@ -14,16 +15,22 @@ export const programCommandsPage = "docs/pulumi.md#commands-for-a-cluster-define
 type Tool = "pulumi" | "kubectl" | "talosctl";
 
 interface HintOptions {
-  /** @default as in the user's command */
+  /** Whether the suggested command has `--lab`. @default as in the user's command */
   lab?: boolean;
-  /** Whether Kubernetes is known to answer. Without it, `pulumi refresh` of all resources fails. @default false */
+  /**
+   * Whether Kubernetes is known to answer. If not, the suggested `pulumi refresh` only targets Proxmox VE, because a
+   * refresh of all resources would fail. @default false
+   */
   isRunning?: boolean;
 }
 
 const withoutLab = ["start", "secrets", "stages", "completion"];
 const withoutFolder = ["completion"];
 
-/** Commands that run the program. Only Pulumi can run every program with a `Cluster`, such as an inline one. */
+/**
+ * Orrery commands that the Pulumi CLI also has. Hints fall back to Pulumi for them, because Orrery cannot run every
+ * program that creates a `Cluster`, such as an inline program.
+ */
 const pulumiVerbs = ["up", "preview", "destroy"];
 
 /** Commands that edit a cluster's stack file. They cannot edit a cluster that is defined in code. */
@@ -35,13 +42,14 @@ export function commandName(): string {
 }
 
 /**
- * Returns a command of the Orrery CLI, or those of Pulumi that do the same for a `Cluster` with arguments.
+ * Returns a command of the Orrery CLI. For a cluster that is defined in a program which Orrery has not read, it returns
+ * the equivalent Pulumi commands.
  * @param words the whole command without `--lab` and `--folder`, with its names before its options: `up luna --refresh`
  */
 export function orrery(words: string, options: HintOptions = {}): string {
   const [verb = "", ...given] = words.split(" ");
   if (!pulumiVerbs.includes(verb)) return commandLine(words, options);
-  // The stack `sol` deploys its downstream cluster `sol/media`.
+  // A downstream cluster such as `sol/media` is deployed by the stack `sol`, so the command names that stack.
   const rest = given.map((word, index) => (index === 0 ? word.replace(/\/.*/, "") : word));
   const names = rest.filter((_, index) => !rest.slice(0, index + 1).some((word) => word.startsWith("-")));
   const flags = rest.slice(names.length);
@@ -54,7 +62,10 @@ export function orrery(words: string, options: HintOptions = {}): string {
   ].join(" && ");
 }
 
-/** Returns whether a program defines a cluster, and this command has not found that it can run that program. */
+/**
+ * Returns whether a hint must use Pulumi: the cluster is defined in the user's program, and the running Orrery command
+ * has not read it from there.
+ */
 function needsPulumi(stack: string): boolean {
   return hasArguments(stack) && !programClusters(hintedSite()?.folder ?? ".").has(stack);
 }
@@ -74,7 +85,7 @@ export function correctionHint(stack: string): string {
   return `run ${stackFileCommand(`up ${stack}`, stack)}, which corrects the state`;
 }
 
-/** Returns the command in backticks that deploys what a refresh finds, for the stack that hints are about. */
+/** Returns `up --refresh` in backticks, for the stack that the current message is about. */
 export function upWithRefresh(options: HintOptions = {}): string {
   return `\`${orrery(`up ${hintedStack()} --refresh`, options)}\``;
 }
@@ -85,14 +96,16 @@ export function deployCommand(stack: string): string {
 }
 
 /**
- * Returns a tool that acts on a stack or its cluster: `npx orrery exec --stack luna kubectl`. In the user's shell, the
- * tool can be missing or use another cluster.
+ * Returns the start of a command that runs a tool on a stack or its cluster: `npx orrery exec --stack luna kubectl`. It
+ * uses `exec`, because the user's shell can lack the tool or point to another cluster. Users of the Pulumi CLI get the
+ * plain tool, unless the message is about another stack.
  * @param stack @default the one that hints are about
  */
 export function cli(tool: Tool, stack?: string): string {
   const called = invocation();
   if (!called && !isAboutOtherStack()) return tool;
-  // A command for a cluster can also deploy `shared`.
+  // Without a known stack, kubectl and talosctl fall back to the cluster on the user's command line. Pulumi does not,
+  // because a command for a cluster can also deploy `shared`, so the message can be about either stack.
   const name = stack ?? hintedStack(tool === "pulumi" ? undefined : called?.cluster);
   return `${commandLine(`exec --stack ${name}`)} ${tool}`;
 }
@@ -114,7 +127,8 @@ export function qm(): string {
 }
 
 /**
- * Marks a command that the lab does not simulate. There, it gets a comment, and can't reach a real host if it is copied.
+ * Adapts a command that the lab does not simulate. With `--lab`, the result runs through `exec`, so that it can't reach
+ * a real host if it is copied, and ends with `# needs a real cluster`. Otherwise, the command is unchanged.
  * @param command a whole line, such as `pvesm status`, or one that starts with {@link cli}
  */
 export function needsRealCluster(command: string): string {
@@ -133,7 +147,7 @@ export function settingsPlace(): string {
   return hasArguments() ? "your program" : "the stack file";
 }
 
-/** Keeps `--lab` and `--folder`, because the same line without them would change other clusters. */
+/** Returns an Orrery command with the user's `--lab` and `--folder`, without which it would change other clusters. */
 function commandLine(words: string, { lab = invocation()?.lab }: HintOptions = {}): string {
   const [verb = ""] = words.split(" ");
   const folder = invocation()?.folder;

@@ -67,8 +67,8 @@ export function minorsAhead(talos: string): number {
 }
 
 /**
- * Returns the Kubernetes versions that a Talos version supports; undefined for one that is too old. For a newer one than
- * is known, the range moves by one version each, as it has so far.
+ * Returns the Kubernetes versions that a Talos version supports; undefined for one that is too old. For a newer one
+ * than is known, the range moves up by one Kubernetes minor version per Talos minor version, as it has so far.
  */
 export function kubernetesRange(talos: string): { text: string; holds(kubernetes: string): boolean } | undefined {
   const ahead = minorsAhead(talos);

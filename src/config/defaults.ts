@@ -1,9 +1,12 @@
-/** The names that `defaults` and `imageTags` of a release accept. */
+/**
+ * The values that a release in `orrery:shared` accepts for `defaults` and `imageTags`. `defaults` selects a set of
+ * chart and image versions.
+ */
 
 /** The released sets of default chart and image versions, oldest first. Each is named after its Orrery version. */
 export const defaultsVersions = ["v1.4", "v1.5", "v1.6", "v1.7", "v1.8", "v2.0", "v2.1"] as const;
 
-/** The defaults of the source code, which can change with each commit. Orrery never offers them. */
+/** The unreleased set of versions in the source code, which can change with each commit. Orrery never suggests it. */
 export const nextDefaults = "next";
 
 export const allDefaults = [...defaultsVersions, nextDefaults] as const;

@@ -1,4 +1,7 @@
-/** Nodes and addresses of one downstream cluster, with the keys of other clusters that Cluster API can honor. */
+/**
+ * Schemas for the nodes and addresses of one downstream cluster. They reuse the node settings of clusters with their
+ * own stack, as far as Cluster API supports them.
+ */
 import { z } from "zod";
 import { nodeSettings, poolName } from "./node.ts";
 import { addressRange } from "./values.ts";

@@ -357,8 +357,7 @@ export const downstreamSchema = z.strictObject({
    */
   tenantLimits: tenantLimits.optional(),
   /**
-   * Delivery of the Cluster API objects: Pulumi, or an engine that reads the files of `up --push`
-   * from Git.
+   * Delivery of the Cluster API objects: Pulumi, or Argo CD or Flux, which reads the files of `up --push` from Git.
    * @default direct
    */
   delivery: z.enum(["direct", "git"]).default("direct"),

@@ -1,4 +1,4 @@
-/** When the projects stop supporting their minor versions. */
+/** The dates on which Talos and Kubernetes stop supporting their minor versions. */
 
 import { minorOf } from "./compatibility.ts";
 import { talosMinors } from "./talos-versions.ts";

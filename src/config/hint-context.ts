@@ -12,7 +12,7 @@ export interface Invocation {
   cluster?: string;
   /** Tools that the user's shell lacks, or that need the settings of the site. @default none */
   execTools?: string[];
-  /** @default messages have no lines and columns */
+  /** Used to find the line and column of a problem. @default messages have no lines and columns */
   site?: HintedSite;
 }
 
@@ -25,20 +25,23 @@ interface HintedSite {
 
 interface HintedStack {
   name: string;
-  /** Whether a `Cluster` with arguments defines it. @default its stack file decides */
+  /**
+   * Whether its cluster is defined by the arguments of `Cluster` in a program. @default true if its stack file has no
+   * cluster
+   */
   hasArguments?: boolean;
-  /** @default that of the surrounding stack */
+  /** Location of its stack file. @default that of the enclosing `aboutStack` call */
   site?: HintedSite;
-  /** Position at which the program creates its `Cluster`. @default that of the surrounding stack */
+  /** Position at which the program creates its `Cluster`. @default that of the enclosing `aboutStack` call */
   call?: Position;
   /** Whether the current run deploys another stack, and only checks this stack's settings. @default false */
   isForeign?: boolean;
 }
 
-/** The invocation is kept in an environment variable, so that programs started by the engine or `exec` inherit it. */
+/** The invocation is kept in an environment variable, so that programs started by Pulumi or `exec` inherit it. */
 const variable = "ORRERY_HINTS";
 
-/** Several stacks can run in one process. */
+/** The current stack is tracked per async context, because several stacks can run in one process. */
 const stacks = new AsyncLocalStorage<HintedStack | undefined>();
 
 let lacksCluster: ((stack: string) => boolean) | undefined;
@@ -59,13 +62,13 @@ export function invocation(): Invocation | undefined {
   return text ? JSON.parse(text) : undefined;
 }
 
-/** Runs `work`, whose hints are about a stack. */
+/** Runs `work`. The hints that it creates refer to this stack. */
 export function aboutStack<T>(stack: HintedStack, work: () => T): T {
   const { site, call } = stacks.getStore() ?? {};
   return stacks.run({ site, call, ...stack }, work);
 }
 
-/** Runs `work`, which checks the settings of a stack. The run can be that of any other stack. */
+/** Runs `work`, which checks the settings of a stack, possibly while another stack is being deployed. */
 export function aboutSettingsOf<T>(name: string, work: () => T): T {
   const current = stacks.getStore();
   return current?.name === name ? work() : aboutStack({ name, isForeign: current !== undefined }, work);
@@ -76,7 +79,9 @@ export function isAboutOtherStack(): boolean {
   return stacks.getStore()?.isForeign === true;
 }
 
-/** Binds the function of a hook to the current stack, because the engine calls it outside of the program's run. */
+/**
+ * Binds a Pulumi resource hook to the current stack, because Pulumi calls hooks outside the program's async context.
+ */
 export function aboutThisStack<A extends unknown[], R>(work: (...args: A) => R): (...args: A) => R {
   const stack = stacks.getStore();
   return (...args) => stacks.run(stack, work, ...args);

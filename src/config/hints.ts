@@ -101,7 +101,10 @@ function listHint(found: readonly unknown[], schemas: readonly z.core.$ZodType[]
   return accepts("text") ? "write each entry as a key, a colon and a value, without dashes" : undefined;
 }
 
-/** In downstream clusters, the number of nodes is a plain number; in other clusters, it is `count` in an object. */
+/**
+ * Returns a hint for a number of nodes in place of an object. Downstream clusters accept a plain number, but other
+ * clusters need `count` in an object.
+ */
 function countHint(schemas: readonly z.core.$ZodType[], found: unknown): string | undefined {
   if (typeof found !== "number") return undefined;
   const known = knownKeys(schemas);
@@ -124,7 +127,7 @@ function shortHint(schemas: readonly z.core.$ZodType[], found: unknown): string 
   if (found === true && knownKeys(schemas).includes("enabled")) return "write { enabled: true }";
   if (accepts({})) return found === true ? "write {}" : undefined;
   const key = knownKeys(schemas).find((each) => accepts({ [each]: found }));
-  // A key that accepts any text does not rule out a secret.
+  // If the key accepts any text, the value could be a secret, so the hint shows `...` instead.
   const isFree = key !== undefined && typeof found === "string" && accepts({ [key]: `${found}x` });
   return key && `write { ${key}: ${isFree ? "..." : found} }`;
 }

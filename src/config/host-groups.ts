@@ -13,7 +13,10 @@ export interface ProxmoxServer {
   /** The common endpoint. The environment variable PROXMOX_VE_ENDPOINT takes precedence. */
   endpoint?: string;
   insecure: boolean;
-  /** The only certificate to accept, as PEM. `init` sets it before it knows the authority. @default any trusted one */
+  /**
+   * The only certificate to accept, as PEM. `orrery init` sets it while it does not know the CA yet. @default any
+   * trusted one
+   */
   certificate?: string;
   /** @default all hosts use the common endpoint */
   hosts?: Record<string, HostSettings>;

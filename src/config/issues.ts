@@ -25,7 +25,8 @@ export function problemsOf(
   value: unknown,
   written: Written = () => undefined,
 ): Problem[] {
-  // Text instead of a list also violates the limits of the list.
+  // A value of the wrong type can also violate a size limit, as text in place of a list does. Only the type is
+  // reported.
   const wrongTypes = new Set(issues.filter(({ code }) => code === "invalid_type").map(({ path }) => pathOf(path)));
   const bounds = new Set(["too_small", "too_big"]);
   return issues
@@ -153,7 +154,8 @@ function wrongChoice(at: Found, choices: string[]): Problem {
   if (typeof found === "number" && choices.includes(String(found))) {
     return { ...at, message: "must be text", hint: `write it in quotes: "${found}"` };
   }
-  // For a version from a newer Orrery, suggesting a similar one would undo a colleague's upgrade.
+  // An unknown `defaults` version can come from a newer Orrery. A similar one is then not suggested, because it would
+  // undo a colleague's upgrade.
   const isNewer =
     /^v\d+\.\d+$/.test(String(found)) &&
     choices.every((each) => each.localeCompare(String(found), "en", { numeric: true }) < 0);

@@ -1,4 +1,4 @@
-/** Schema of `kept`: what the nodes of an imported cluster have in place of Orrery's own settings. */
+/** Schema of `kept`: nodes of an imported cluster that keep their own configuration instead of getting Orrery's. */
 import { z } from "zod";
 import { imageReference, patch } from "./values.ts";
 
@@ -8,7 +8,10 @@ const keptNode = z.strictObject({
     .strictObject({
       /** Image that stays in the node's configuration. */
       image: imageReference,
-      /** Orrery's installer at the time of the import. Once another Talos version or extension changes it, the node gets it. */
+      /**
+       * Installer that Orrery would have used at the time of the import. Once another Talos version or extension
+       * changes Orrery's installer, the node gets the new one instead of `image`.
+       */
       insteadOf: imageReference,
     })
     .optional(),

@@ -123,12 +123,13 @@ function placeHint(
   found: unknown,
 ): string | undefined {
   const top = definitionOf(root).shape?.[key];
-  // Other tools have keys with the same names, such as `machine: q35`.
+  // The value must be valid at the top level too, because other tools have keys with the same names, such as `machine:
+  // q35`.
   const isTop = top && path.length > 0 && path[0] !== "downstream" && z.core.safeParse(top, found).success;
   if (isTop) return `"${key}" belongs directly in orrery:${root === sharedSchema ? "shared" : "cluster"}`;
   const isNear = (place: string) =>
     path[0] === "downstream" || !place.startsWith("downstream") || (place === "downstream" && path.length === 0);
-  // `talos` of an installer only repeats that of the release.
+  // For the key `talos`, `installer` is not suggested as its place, because it only repeats the version of the release.
   const places = placesOf(root, key)
     .filter((place) => isNear(place) && !(key === "talos" && place.endsWith(".installer")))
     .slice(0, 3);

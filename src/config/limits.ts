@@ -13,7 +13,7 @@ export const limits = {
   depth: 64,
   /** Lexer tokens, each of which needs a few hundred bytes of memory. A typical line has about six. */
   tokens: 2_000_000,
-  /** The library searches all anchors and aliases for each alias. */
+  /** Limited because the YAML library searches all anchors and aliases for each alias. */
   aliases: 2000,
   /** Problems that are reported for one file. */
   problems: 100,
@@ -36,7 +36,7 @@ export function tooDeep(depth: number): { message: string; allowed: string } {
  * @param path of the patch. @default the whole file
  */
 export function firstProblems(problems: Problem[], path = ""): Problem[] {
-  // The count is a problem too, so a second call changes nothing.
+  // One extra problem is allowed for the line with the total, so that a second call changes nothing.
   if (problems.length <= limits.problems + 1) return problems;
   const file = problems[0]?.file;
   const message = `has ${problems.length} problems; only the first ${limits.problems} are shown`;

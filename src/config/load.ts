@@ -58,7 +58,8 @@ export function readStackFiles(folder: string): StackFiles {
 
 /**
  * Reads every `Pulumi.<stack>.yaml` of a folder, and returns the valid parts with all problems.
- * @param given what a program defines. @default the clusters that the command has read from the program
+ * @param given a cluster that is defined in code, or "none" to use only the files. @default the clusters that the
+ * Orrery command has read from the site's program
  */
 export function checkStackFiles(folder: string, given?: GivenCluster | "none"): CheckedStackFiles {
   // No prototype, so that `constructor` is an unknown stack like any other name.
@@ -121,7 +122,9 @@ function addGiven(checked: CheckedStackFiles, { stack, value }: GivenCluster, fo
   if (config) checked.clusters[stack] = config;
 }
 
-/** Clusters that wait for each other, or for one that does not exist, would never get a new release. */
+/**
+ * Checks `after` and `soak`. Clusters that wait for each other, or for a missing one, would never get a new release.
+ */
 function predecessorProblems(clusters: Record<string, ClusterConfig>, ofPrograms: string[]): Problem[] {
   return Object.entries(clusters).flatMap(([stack, { after, soak }]) => {
     if (after === undefined) {
@@ -147,7 +150,10 @@ function predecessorProblems(clusters: Record<string, ClusterConfig>, ofPrograms
   });
 }
 
-/** Pulumi does not read stack files with another spelling: `Pulumi.luna.yml`, `pulumi.luna.yaml`, `Pulumi.luna.yaml.txt`. */
+/**
+ * Returns misspelled stack files, which Pulumi would not read: `Pulumi.luna.yml`, `pulumi.luna.yaml`,
+ * `Pulumi.luna.yaml.txt`.
+ */
 function misnamedFiles(folder: string): { file: string; right: string }[] {
   return readdirSync(folder).flatMap((file) => {
     const [, stack] = file.match(/^pulumi[._-]([^.].*?)\.ya?ml(?:\.txt)?$/i) ?? [];

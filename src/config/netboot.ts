@@ -1,4 +1,4 @@
-/** Relations between stacks whose bare-metal machines boot from the Tinkerbell of another stack. */
+/** Checks `netboot`, with which a bare-metal machine boots over the network from the Tinkerbell of another stack. */
 import type { ClusterConfig } from "./cluster.ts";
 import type { Problem } from "./problems.ts";
 import { unknownName } from "./shared-rules.ts";

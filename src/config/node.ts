@@ -1,3 +1,7 @@
+/**
+ * Schemas of node settings. A node's suffix is its number in the cluster, which sets its default name, addresses and VM
+ * ID.
+ */
 import { z } from "zod";
 import {
   annotations,
@@ -27,7 +31,7 @@ export const officialExtensionName = extensionName.refine(
 /** Size of a data disk, in GiB. */
 const diskSize = z.number().int().min(1).max(65_536);
 
-// With a literal, a wrong size would be reported as a wrong word.
+// A pattern instead of `z.literal`, whose error for a size such as `100G` would only say that `none` is expected.
 const noDisk = z.string().regex(/^none$/, "a number without a unit, or none");
 
 /** A data disk on its own storage. */
@@ -167,7 +171,7 @@ export const nodeSettings = machineSettings.extend({
   cores: z.number().int().min(1).max(512).optional(),
   /** Memory of the VM, in MiB. @default 4096 for control plane nodes, 8192 for workers */
   memoryMiB: z.number().int().min(1).max(4_194_304).optional(),
-  // The upper bound catches sizes in MiB, because Talos needs 10 GiB.
+  // The upper bound rejects a size that was given in MiB by mistake: 10 GiB, the minimum for Talos, would be 10240.
   /** System disk, in GiB. @default 32 for control plane nodes, 64 for workers */
   diskGiB: z.number().int().min(1).max(9999).optional(),
   /**

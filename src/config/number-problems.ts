@@ -7,7 +7,9 @@ import { definitionOf, schemasAt } from "./schema-tree.ts";
 /** Returns the text of the number at a path, as it is in the file. */
 export type Written = (path: readonly PropertyKey[]) => string | undefined;
 
-/** Reports numbers with a leading zero or a base, and free values such as `tag: 1.30` that lose a digit. */
+/**
+ * Reports numbers with a leading zero or a base, and versions such as `tag: 1.30` in chart values that lose a digit.
+ */
 export function numberProblems(schema: z.core.$ZodType, value: unknown, written: Written): Problem[] {
   return leavesOf(value).flatMap(({ leaf, path }) =>
     typeof leaf === "number" ? problemOf(schema, value, path, leaf, written(path) ?? String(leaf)) : [],

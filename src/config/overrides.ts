@@ -1,4 +1,7 @@
-/** The settings of stack files that weaken or override a guard. Pure functions. */
+/**
+ * Lists the settings of a stack file that weaken or disable a guard (a safety check of `up`), so that a preview can
+ * show them. Pure functions.
+ */
 import type { ClusterConfig } from "./cluster.ts";
 import { valueAt } from "./schema-tree.ts";
 import { hasOwnNodes, type SharedConfig } from "./shared.ts";
@@ -10,7 +13,7 @@ export interface Override {
   value: string;
   /** Completes "allows ...". */
   allows: string;
-  /** Whether the last `up` did not have it. @default unknown, because the state has no record */
+  /** Whether it was added since the last `up`. @default unknown, because the state has no stored settings */
   isNew?: boolean;
 }
 
@@ -20,7 +23,10 @@ type Setting = Pick<Override, "setting" | "value">;
 export interface GuardSettings {
   overrides: Setting[];
   optionalGuards: Setting[];
-  /** Keys of `acceptRisks` for one change, which this `up` may not have completed. @default none */
+  /**
+   * Keys of `acceptRisks` that allow a single change, and stay valid after this `up`, because that change only happens
+   * with a later push to Git. @default none
+   */
   pendingRisks?: string[];
 }
 
@@ -30,7 +36,7 @@ interface Rule {
   /** `*` matches each key or index. */
   paths: string[];
   allows: string;
-  /** @default any value except false */
+  /** Returns whether a value counts. @default any value except false */
   applies?: (value: unknown, config: StackConfig, shared?: SharedConfig) => boolean;
 }
 

@@ -40,7 +40,7 @@ function textProblems(text: string, path: PropertyKey[], root: unknown): Problem
   const inSecret = path[2] === "manifests" && isInSecret(root, path);
   const canRefer = inSecret || referencePaths.test(place);
   const key = String(path.findLast((segment) => typeof segment === "string") ?? "");
-  // These are secrets of the cluster itself, which the plan rejects regardless of their value.
+  // The cluster's own tokens are skipped here, because a later check refuses any patch that sets them.
   if (/[pP]atches\[\d+\]\.(machine\.token|cluster\.(token|secret))$/.test(place)) return [];
   const isSecret = isPlainSecret(key, text) || (inSecret && text.includes("AGE-SECRET-KEY-"));
   if (isSecret) return [{ path: place, message: "is a secret in plain text", hint: hint(place, canRefer) }];

@@ -1,4 +1,4 @@
-/** Finds the line and column of a problem in the files that the user edits, and not in the engine's copies of them. */
+/** Finds the line and column of a problem in the files that the user edits, and not in the copies that Pulumi reads. */
 
 import { statSync } from "node:fs";
 import { join } from "node:path";

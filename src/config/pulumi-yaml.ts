@@ -92,7 +92,7 @@ function nodeProblem(document: Document.Parsed, text: string): TextProblem | und
 type Reason = Omit<TextProblem, "offset">;
 
 function keyProblem(node: Node): Reason | undefined {
-  // An unquoted `{{ name }}` is reported as a placeholder.
+  // An unquoted `{{ name }}` also has an object as a key. It is skipped here, and reported later as a placeholder.
   if (isCollection(node) && !(isMap(node) && node.flow))
     return { message: `has a list or an object as a key, ${cannot}` };
   if (!isScalar(node) || node.value !== null) return undefined;

@@ -5,10 +5,12 @@ import { redacted } from "./secret-text.ts";
 
 const mark = "[secret]";
 
-/** Shorter lines of a secret, such as `kind: Secret`, also occur in other texts. */
+/**
+ * Minimum length of a secret's line to be hidden on its own. Shorter ones, such as `kind: Secret`, occur elsewhere too.
+ */
 const shortestPart = 16;
 
-/** Forms of secrets that Orrery does not know. */
+/** Patterns that recognize secrets whose values Orrery does not know. */
 const forms = [
   /-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z0-9 ]*-----|$)/g,
   // PEM in base64, JSON web tokens, and the tokens with which nodes join.
@@ -36,7 +38,7 @@ export function redactor(secrets: Iterable<string>, options: RedactorOptions = {
   return (text) => without(text, known, options).split("\n").map(redacted).join("\n");
 }
 
-/** Finds all places first, because secrets can overlap. */
+/** Replaces the secrets in a text. It finds all their positions first, because secrets can overlap. */
 function without(text: string, known: ReadonlySet<string>, { isPlain }: RedactorOptions): string {
   const places = forms.flatMap((form) =>
     [...text.matchAll(form)].map(({ 0: found, index }): [number, number] => [index, index + found.length]),
@@ -47,7 +49,7 @@ function without(text: string, known: ReadonlySet<string>, { isPlain }: Redactor
     }
   }
   for (const { 0: start, 1: name = "", 2: plain, 3: quoted = "", index } of text.matchAll(assignments)) {
-    // In JSON, taints and selectors also have a `key`.
+    // A name that ends in `key` only counts in `name=value`, because taints and selectors in JSON also have a `key`.
     if (!canContainSecret(name) && !(plain && /key$/i.test(name))) continue;
     if (isPlain?.(name, plain ?? quoted)) continue;
     places.push([index + start.length, index + start.length + (plain ?? quoted).length]);
@@ -99,7 +101,7 @@ function encodingsOf(text: string): string[] {
   const binary = [...base64, bytes.toString("hex")].filter(({ length }) => length >= 6);
   const inUrl = encodeURIComponent(text.toWellFormed());
   const quoted = [json, jsonOfGo, JSON.stringify(json).slice(1, -1), text.replaceAll("'", "''")];
-  // The line break after a secret must stay in a log.
+  // Trimmed, so that the line break after a secret stays in a log.
   const texts = [text, ...quoted, inUrl, inUrl.replaceAll("%20", "+")].map((each) => each.trim());
   return [...texts, bytes.toString("base64"), ...binary];
 }

@@ -97,6 +97,6 @@ export function downstreamRollout(management: RolloutSource | undefined, cluster
 export function rolloutSetting(setting: string): string {
   const [, cluster] = hintedStack().split("/");
   const path = `${cluster ? `downstream.clusters.${cluster}.` : ""}rollout`;
-  // A stack file refuses a line with a dotted key.
+  // A setting with a value is quoted apart from its path, because a pasted dotted key is invalid in a stack file.
   return setting.includes(": ") ? `\`${setting}\` under \`${path}\`` : `\`${path}.${setting}\``;
 }

@@ -31,7 +31,7 @@ export function canContainSecret(key: string): boolean {
   return endsWithSecretName(key) || likely.test(key);
 }
 
-/** Flat keys of a stack file, other secrets of the catalogue, and misspellings. */
+/** Further keys with secret values: `orrery:<name>` keys, secrets of add-ons, and misspellings of `password`. */
 const misplaced = /^orrery:(?!(cluster|shared)$)|pas+w[or]*d$|(unseal|master|encryption|router)[-_]?key|pingurl/i;
 
 /** Returns whether an error must not repeat anything below a key. */

@@ -135,7 +135,7 @@ function accessProblems({ proxmox, sdn, firewall }: SharedConfig): Problem[] {
   ];
 }
 
-/** Two hosts with the same address are usually a copied line. */
+/** Reports an address that two hosts have, which usually comes from a copied line. */
 function addressProblems(hosts: SharedConfig["proxmox"]["hosts"]): Problem[] {
   const owners = new Map<string, string>();
   return Object.entries(hosts).flatMap(([host, { addresses }]) =>

@@ -23,7 +23,7 @@ import {
 } from "./values.ts";
 import { vnets } from "./vnets.ts";
 
-/** Docker accepts more forms than the installer of a node, such as names without a registry. */
+/** Looser than `imageReference`, because Docker pulls these images, and also accepts names without a registry. */
 const extensionImage = z
   .string()
   .regex(/^[\w[][\w.:/@[\]-]*$/, 'an image such as "ghcr.io/siderolabs/iscsi-tools:v0.2.0@sha256:..."');
@@ -106,8 +106,9 @@ export const releaseSchema = z.strictObject({
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
   /**
-   * Version of Orrery whose chart and image versions the clusters get: [upgrade.md](upgrade.md#defaults). `next` is only for work on Orrery.
-   * @default those that each cluster has; for a new cluster, the newest
+   * Version of Orrery whose chart and image versions the clusters get: [upgrade.md](upgrade.md#defaults). `next` is
+   * only for work on Orrery.
+   * @default a deployed cluster keeps its versions, and a new one gets the newest
    */
   defaults: z.enum(allDefaults).optional(),
   /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */

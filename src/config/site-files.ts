@@ -17,7 +17,8 @@ export interface ChartFolder {
 /** Returns the usual spelling of a path from a stack file, or why it is not allowed. */
 export function sitePath(name: unknown): { path: string; problem?: Omit<Problem, "path"> } {
   const path = typeof name === "string" ? posix.normalize(name.replaceAll("\\", "/")) : "";
-  // The Orrery CLI copies the files next to its own links to these folders.
+  // `.orrery`, `components` and `vendor` are refused, because the Orrery CLI copies the files into a folder in which
+  // these names are its own links.
   if (!/^(\.?\/?$|(\.\.|\.orrery|components|vendor)(\/|$))/.test(path) && !isAbsolute(path)) return { path };
   const allowed = "a relative path in the folder of the stack file, outside of components and vendor";
   return { path, problem: { value: name, message: "is not a valid file name", allowed } };
@@ -73,7 +74,7 @@ function ignoreRules(folder: string): string[] {
 }
 
 function isIgnored(path: string, isFolder: boolean, rules: readonly string[]): boolean {
-  // Unlike those of Helm, the wildcards of Node.js do not match a leading dot.
+  // Dots are replaced before matching, because the wildcards of Node.js, unlike Helm's, do not match a leading dot.
   const undotted = (text: string) => text.replaceAll(".", "\u0001");
   return rules.some((rule) => {
     const pattern = rule.replace(/\/$/, "");

@@ -13,9 +13,9 @@ import { parseDocuments, repeatedKeys } from "./yaml-documents.ts";
 import { documentContent } from "./yaml-errors.ts";
 
 /**
- * The Pulumi CLI truncates or rejects a multi-line string that starts with white space, in any style. Orrery's working
- * copy of a stack file therefore prefixes such strings with this mark. The program reads its settings from the file,
- * and not through the CLI.
+ * The Pulumi CLI truncates or rejects a multi-line string that starts with white space, in any style. The working copy
+ * of a stack file, which Orrery writes for the Pulumi CLI, therefore prefixes such strings with this mark. The program
+ * reads its settings from the file, and not through the CLI.
  */
 const mark = "(orrery:text)";
 
@@ -64,7 +64,10 @@ export function parseStackYaml(source: string): ReturnType<typeof documentConten
 /** Like {@link parseStackYaml}, for callers that do not change the result. */
 export const stackContent: typeof parseStackYaml = withRecentResults(parseStackYaml, cachedTexts);
 
-/** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */
+/**
+ * Indents closing quotes. If text in single quotes ends with a line break, the Pulumi CLI puts the closing quote in
+ * column 1, which YAML 1.2 forbids.
+ */
 export function withIndentedQuotes(text: string): string {
   const lexer = new Lexer();
   const parts: string[] = [];
@@ -99,7 +102,8 @@ const writtenNumber: ScalarTag = {
 };
 
 /**
- * Formats a working copy. The CLI can change folded text, and unquoted text that is a date or a number in YAML 1.1.
+ * Formats a working copy. All but simple texts are quoted, because the Pulumi CLI can change folded text, and unquoted
+ * text that is a date or a number in YAML 1.1.
  * @param source text from which the content was read
  */
 export function stackYaml(content: unknown, source: string): string {

@@ -22,12 +22,15 @@ export const talosMinors: Readonly<Record<string, Minor>> = {
 };
 
 /**
- * The Talos that `init` proposes, with its newest patch. It has the newest minor version on which the life cycle has
- * passed with real nodes, see docs/tested.md.
+ * The Talos that `init` proposes, with its newest patch. It is the newest minor version on which the life cycle tests
+ * have passed with real nodes, see docs/tested.md.
  */
 export const provenTalos = "v1.15.0";
 
-/** The first version with each behavior. Unless a fact names its source, that is hack/release.toml of this version. */
+/**
+ * The first version with each behavior. Unless an entry names another source, it comes from that version's
+ * hack/release.toml.
+ */
 const firstVersions = {
   /** The host name has its own document, and Talos rejects a name in both places. */
   hostnameDocument: "1.12",
@@ -80,7 +83,7 @@ const firstVersions = {
 
 type TalosFact = keyof typeof firstVersions;
 
-/** @param version such as `v1.14.1`, or `v1.14` for the form of a configuration */
+/** @param version such as `v1.14.1`, or `v1.14` for the version whose configuration format a cluster uses */
 export function talosHas(version: string, fact: TalosFact): boolean {
   return version.replace(/^v/, "").localeCompare(firstVersions[fact], "en", { numeric: true }) >= 0;
 }

@@ -31,7 +31,7 @@ export function validPart<S extends z.ZodType>(
   return undefined;
 }
 
-/** Returns a valid part that remembers its omitted entries, also in copies. */
+/** Like {@link validPart}, but the result remembers which list entries were omitted, for {@link withWrittenIndexes}. */
 export function indexedPart<S extends z.ZodType>(schema: S, value: unknown): z.output<S> | undefined {
   const entries: PropertyKey[][] = [];
   const part = validPart(schema, value, entries);

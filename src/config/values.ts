@@ -1,3 +1,4 @@
+/** Schemas of single values that several settings share, such as names, addresses and labels. */
 import { Address4, Address6 } from "ip-address";
 import { z } from "zod";
 
@@ -8,7 +9,10 @@ export const dnsLabel = z
     "a DNS label: lower-case letters, digits and dashes, starting with a letter",
   );
 
-/** Cilium supports no other names. Source: `templates/validate.yaml` of its chart, 1.19.11. */
+/**
+ * Name of a cluster, limited to the names that Cilium supports. Source: `templates/validate.yaml` of its chart,
+ * 1.19.11.
+ */
 export const clusterName = z
   .string()
   .regex(
@@ -116,7 +120,10 @@ function startsRange(range: string): boolean {
   return parsed.startAddress().bigInt() === parsed.bigInt();
 }
 
-/** Address of a DNS server. Nodes have none on their loopback interface, unlike a host with systemd-resolved. */
+/**
+ * Address of a DNS server. Loopback addresses are refused, because nodes have no DNS server there, unlike a host with
+ * systemd-resolved.
+ */
 export const nameServer = ipAddress.refine(
   (address) => !/^(127\.|0\.0\.0\.0$|[0:]+1?$)/.test(address),
   "the address of a DNS server that all nodes can reach",
@@ -238,7 +245,7 @@ export const taint = z.strictObject({
 /** A strategic-merge patch or configuration document of Talos, in YAML. */
 const patchDocument = z.record(z.string(), z.unknown());
 
-/** An entry of a list of patches. Files and texts have been read: one with several documents is a list. */
+/** An entry of a list of patches, after files and texts were parsed. An entry with several documents is a list. */
 export const patch = z.union([patchDocument, z.array(patchDocument)]).describe("a patch, its text, or its file");
 
 export const sysctls = z.record(

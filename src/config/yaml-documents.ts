@@ -24,10 +24,16 @@ interface Documents {
  */
 export const otherFiles: Bounds = { depth: 256, aliases: 10_000 };
 
-/** The parser's stack also has the document and a scalar, and the last items of a collection can be comments. */
+/**
+ * Margin on the limits for depth and entries. The parser's stack also has the document and a scalar, and the last items
+ * of a collection can be comments.
+ */
 const slack = 3;
 
-/** Resolves merge keys. Use {@link repeatedKeys} too, because the library would compare each key with all others. */
+/**
+ * Parses all documents, with merge keys. It does not report duplicate keys, because the library's check is slow: call
+ * {@link repeatedKeys} for that.
+ */
 export function parseDocuments(text: string, bounds = otherFiles): Documents {
   const { depth, entries = Infinity, tokens = Infinity, aliases = Infinity } = bounds;
   const parser = new Parser();

@@ -34,7 +34,8 @@ export function readYaml(source: string, edit?: (document: Document.Parsed) => v
   const [document, second] = documents;
   if (!document) return { ...nothing, problems: [] };
   let problems = syntaxProblems(document, text);
-  // A file of another tool is reported as such.
+  // A file without `config` can belong to another tool. It skips the checks for stack files here, and the caller
+  // reports it.
   const isOther = isMap(document.contents) && !document.has("config");
   if (problems.length === 0 && second && !isOther) {
     problems.push({
@@ -138,7 +139,7 @@ function syntaxProblems(document: Document.Parsed, text: string): Problem[] {
 }
 
 function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
-  // After a syntax error, such as a tab, keys end up in the wrong object.
+  // Keys after the first syntax error are ignored, because an error such as a tab puts them into the wrong object.
   const firstError = document.errors[0]?.pos[0] ?? text.length;
   const keys = repeatedKeys(document).filter(({ range }) => range[0] <= firstError);
   return keys.map(({ range: [start, end] }) => {
@@ -147,7 +148,7 @@ function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
   });
 }
 
-/** Quotes no value, because it can be a secret. */
+/** Converts an error of the YAML parser to a problem. The message quotes no value, because it can be a secret. */
 function syntaxProblem(error: YAMLError, text: string): Problem {
   const { code, message } = error;
   const [start] = error.pos;
