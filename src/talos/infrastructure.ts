@@ -1,4 +1,4 @@
-/** The interface of an infrastructure that provides machines for cluster stacks. */
+/** The interface that Proxmox VE and bare metal implement to provide the machines of a cluster's stack. */
 
 import type { Release } from "../config/index.ts";
 import type { NodePlan, PublishedImage } from "../model/facts.ts";
@@ -31,7 +31,7 @@ export interface MachineContext extends Omit<PatchContext, "requirements">, With
   image: PublishedImage;
   /** Security group of the machines; undefined while the firewall is disabled. */
   securityGroup?: string;
-  /** Keeps the firewall rules of administrators. @default the provider deletes them */
+  /** Keeps firewall rules that administrators have added. @default Pulumi's Proxmox provider deletes them */
   ruleLists?: RuleKeeper;
   /** Node whose machine loses its system disk, but keeps its data disks. @default none */
   emptiedNode?: string;

@@ -1,4 +1,4 @@
-/** The infrastructures of a stack's own nodes. */
+/** Selects the infrastructure of a node: bare metal or Proxmox VE. */
 import type { NodePlan } from "../model/facts.ts";
 import { proxmox } from "../proxmox/proxmox.ts";
 import type { OwnMachines } from "./infrastructure.ts";

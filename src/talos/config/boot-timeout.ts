@@ -35,12 +35,18 @@ export function bootTimeoutWarning(context: OwnCluster, configurations: readonly
   return `${subject} ${risk}; set machine.bootTimeoutSeconds to ${defaultSeconds}, which needs no reboot, or to 0 to keep waiting`;
 }
 
-/** Many ARM boards have no real-time clock, and would start with a date on which no certificate is valid. */
+/**
+ * Returns whether `bootTimeoutSeconds` applies to a node. It does not if a patch sets the timeout, or on bare-metal
+ * ARM: many boards have no real-time clock, and would start with a date on which no certificate is valid.
+ */
 function followsSetting({ config, facts }: OwnCluster, node: NodePlan): boolean {
   return !(node.metal && facts.release.architecture === "arm64") && !isPatched(stackPatches(config, node));
 }
 
-/** Talos does not merge a zero, so the user's `0s` could not override a patch of Orrery. */
+/**
+ * Returns whether the user's patches set the timeout or disable time sync. Orrery then adds no timeout, because Talos
+ * does not merge a zero, so the user's `0s` could not override Orrery's value.
+ */
 export function isPatched(patches: readonly PlacedPatch[]): boolean {
   return withOlderKeys(patches).some(({ content }) => {
     const timeout = settingAt(content, "machine.time.bootTimeout");

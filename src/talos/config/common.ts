@@ -1,4 +1,4 @@
-/** Patches for every Talos machine, in own and in downstream clusters. */
+/** Patches for every Talos machine, both in clusters with their own stack and in downstream clusters. */
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import type { AddressPlan } from "../../model/facts.ts";
 import type { MachinePatch, MachineSection } from "./types.ts";

@@ -22,7 +22,9 @@ export function parseDocuments(text: string): Documents {
 
 const withOlderKeys = new WeakMap<Documents, Documents>();
 
-/** Like {@link documentsOf}, with older keys in the main document for all settings that have one. */
+/**
+ * Like {@link documentsOf}, but moves settings from Talos 1.14's documents to their v1alpha1 keys in the main document.
+ */
 export function foldedDocumentsOf(text: string): Documents {
   const documents = documentsOf(text);
   const result = withOlderKeys.get(documents) ?? folded(documents);

@@ -8,7 +8,7 @@ export const containerdFile = "/etc/cri/conf.d/20-customization.part";
 
 const require = createRequire(import.meta.url);
 
-/** Most clusters never need the library. */
+/** Loads the TOML library on demand, because most clusters never need it. */
 const toml = (): typeof import("smol-toml") => require("smol-toml");
 
 /** Keeps unpacked layers, which Spegel shares, and allows containers to access devices that are assigned to them. */
@@ -26,7 +26,7 @@ export function containerdPatch(): MachinePatch {
 /** Parses TOML; returns the number of the invalid line instead if it has a syntax error. */
 export function parseToml(content: unknown): Plain | number {
   try {
-    // Containerd distinguishes integers from floating-point numbers.
+    // Integers are read as BigInt, because containerd distinguishes them from floating-point numbers.
     return toml().parse(String(content ?? ""), { integersAsBigInt: true });
   } catch (error) {
     return (error as { line?: number }).line ?? 1;
@@ -45,7 +45,7 @@ export function mergeContainerdFiles(patches: readonly PlacedPatch[]): void {
       const [before, added] = file === first ? [] : [parseToml(first.content), parseToml(file.content)];
       if (typeof before !== "object" || typeof added !== "object") continue;
       const text = tomlText(merged(before, added));
-      // Another text reboots the nodes, even with the same settings.
+      // The text is only rewritten if a setting changes, because any change of this file reboots the nodes.
       if (text !== tomlText(before)) first.content = text;
       (content.machine as Plain).files = listAt(content, "machine.files").filter((entry) => entry !== file);
     }

@@ -1,7 +1,8 @@
 /**
- * Tells the user what an encrypted disk needs outside of its machine. Pure functions.
- * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/nodeid.go (the passphrase is the SMBIOS UUID
- * and the ID of the volume, which is the label of its partition) and tpm2.go.
+ * Hints for moving an encrypted disk or replacing hardware, because the disk's key depends on its machine. Pure
+ * functions.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/nodeid.go (the passphrase is the SMBIOS
+ * UUID and the ID of the volume, which is the label of its partition) and tpm2.go.
  */
 import type { ClusterConfig } from "../../config/cluster.ts";
 

@@ -32,17 +32,24 @@ export function userVolumePatches(context: PatchContext, node: NodePlan): Config
   }));
 }
 
-/** Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes (`Grow`, `CompareVolumeConfigs`). */
+/**
+ * Returns whether a user volume gets `grow: true`, with which Talos enlarges it up to `maxSizeGiB`.
+ * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes (`Grow`, `CompareVolumeConfigs`).
+ */
 function growsToLimit(context: PatchContext, node: NodePlan, volume: string): boolean {
   const { config, deployed, hasFixedVolumes } = context;
-  // Without `deployed`, any node can be one that must keep its configuration.
+  // Nodes that were deployed with fixed volumes keep them until a disk is enlarged. Without the stack's state
+  // (`deployed`), that could be any node.
   if (!deployed || (hasFixedVolumes && !mustGrowVolumes(node, deployed.nodes.get(node.name)))) return false;
-  // A growing volume ignores a limit such as `50%`.
+  // A volume whose `maxSize` comes from a patch must not grow, because it would ignore a limit such as `50%`.
   const isLimited = (each: Plain) => each.name === volume && settingAt(each, "provisioning.maxSize");
   return !patchedVolumes(config, node).some(isLimited) && !startsWithFixedVolumes(context, node);
 }
 
-/** Talos creates growing volumes last, so on a new node, the volume of a patch could take their space. */
+/**
+ * Returns whether a new node's limited volumes must not grow at first. Talos creates growing volumes last, so a fixed
+ * volume from a patch could take their space.
+ */
 export function startsWithFixedVolumes(
   { config, deployed }: Pick<PatchContext, "config" | "deployed">,
   node: NodePlan,

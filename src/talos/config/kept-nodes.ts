@@ -1,4 +1,7 @@
-/** Patches for the nodes in `kept`. They get what the stack file sets, and none of Orrery's preferences. */
+/**
+ * Patches for imported nodes that keep their own configuration (`kept` in the stack file). They only get what the stack
+ * file sets, and none of Orrery's defaults.
+ */
 import type { ClusterConfig } from "../../config/index.ts";
 import type { AddressPlan, NodePlan } from "../../model/facts.ts";
 import { bootTimeoutPatch } from "./boot-timeout.ts";
@@ -28,7 +31,9 @@ export function keptNodePatches(context: PatchContext, node: NodePlan, installer
   ].filter((patch) => patch !== undefined);
 }
 
-/** Returns the installer that an imported node keeps instead of Orrery's, or else that one. */
+/**
+ * Returns an imported node's own installer while Orrery's is still the same as at the import; otherwise `installer`.
+ */
 export function keptInstaller(config: ClusterConfig | undefined, node: string, installer: string): string {
   const own = config && keptEntryOf(config, node)?.installer;
   return own?.insteadOf === installer.replace(/@sha256:\w+$/, "") ? own.image : installer;

@@ -1,4 +1,7 @@
-/** Problems of `kept`. Its patches can set what Orrery manages on other nodes, but not what identifies the cluster. */
+/**
+ * Checks `kept`, which lists imported nodes that keep their own configuration. Their patches can set what Orrery
+ * manages on other nodes, but not the cluster's secrets, versions and ranges, or a node's role.
+ */
 
 import type { ClusterConfig } from "../../config/index.ts";
 import { joinPath, type Problem, pathOf, problemIf } from "../../config/problems.ts";

@@ -11,7 +11,7 @@ import { patchTexts } from "./patches/patches.ts";
 import { type Generation, generationArguments, inForm } from "./talosctl-generate.ts";
 
 /**
- * @param secrets `machineSecrets` of the provider
+ * @param secrets `machineSecrets` of Pulumi's Talos provider
  * @param patches texts in which the references to secret keys are replaced
  * @throws ToolError without any secret
  */

@@ -1,6 +1,6 @@
 /**
- * Flags of the controller manager for the size of each node's pod range. It exits if it gets the flag without a family
- * together with that of a family, which Talos sets itself from 1.14 on.
+ * Flags of the controller manager for the size of each node's pod range. The controller manager exits if it gets the
+ * legacy `node-cidr-mask-size` together with an `-ipv4` or `-ipv6` flag, which Talos sets itself from 1.14 on.
  * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/k8s/control_plane_final.go;
  * github.com/kubernetes/kubernetes: `setNodeCIDRMaskSizes` in cmd/kube-controller-manager/app/core.go.
  */
@@ -42,8 +42,8 @@ export function nodeMasks(podSubnets: readonly string[]): Record<string, string>
 }
 
 /**
- * Returns the patches of a control plane, followed by one that gives the value of the legacy flag to the flag of the only
- * family, unless the stack file also sets that one.
+ * If the user's patches set the legacy flag in a single-stack cluster, appends a patch that moves its value to the flag
+ * of the IP family. A value that the user has set for that flag takes precedence.
  */
 export function withFamilyMask(patches: readonly PlacedPatch[], podSubnets: readonly string[]): readonly PlacedPatch[] {
   const [only, second] = podSubnets;
@@ -58,7 +58,8 @@ export function withFamilyMask(patches: readonly PlacedPatch[], podSubnets: read
   const value = valuesOf(flag).findLast((each) => !isDeletion(each)) ?? legacy.at(-1);
   const extraArgs = { [legacyMaskFlag]: { $patch: "delete" }, [flag]: value };
   return [
-    // Stack files can delete the legacy flag, and Talos only deletes what exists.
+    // Orrery's patch also gets the legacy flag, because the user's patches can delete it, and Talos only deletes what
+    // exists.
     ...patches.map((patch) => (!isWritten(patch) && flagsIn(patch.content)?.[flag] ? withLegacy(patch, flag) : patch)),
     ...(isDeletion(legacy.at(-1)) ? [] : [{ content: { cluster: { controllerManager: { extraArgs } } } }]),
   ];

@@ -1,6 +1,6 @@
 /**
  * Extends `machine.diskEncryption` to the partitions that patches split off from EPHEMERAL. Talos only encrypts empty
- * partitions, so a node keeps what it was installed with, and its record in the state says what that was.
+ * partitions, so a node keeps what it was installed with, and the Pulumi state lists its encrypted partitions.
  */
 import type { NodePlan } from "../../model/facts.ts";
 import { ownPartitions } from "../nodes/system-partitions.ts";

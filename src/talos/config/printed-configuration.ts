@@ -43,6 +43,6 @@ function secretPathsIn(document: Document): (string | number)[][] {
   if (kind === undefined) return clusterSecrets.map((setting) => setting.split("."));
   const isSecret = (older: string) => clusterSecrets.some((secret) => `${older}.`.startsWith(`${secret}.`));
   const paths = (kindOf(kind)?.fields ?? []).flatMap(([key, older]) => (isSecret(older) ? [key.split(".")] : []));
-  // A worker has the issuing authority in this list.
+  // On a worker, the cluster's CA is the first entry of `acceptedCAs`, so that entry is hidden.
   return kind === "KubeAPIServerCAConfig" && !document.has("issuingCA") ? [["acceptedCAs", 0]] : paths;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds patches that set a reserved setting to the same value that Orrery would set, which is common in patches from
- * other tools. Such settings are accepted instead of refused.
+ * Finds patches that set a setting that Orrery manages to the same value that Orrery would set, which is common in
+ * patches from other tools. Such settings are accepted instead of refused.
  */
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../config/is-object.ts";
@@ -96,7 +96,7 @@ function clusterValues({ config, facts: { name, nodes, addresses, release } }: P
     "cluster.apiServer.image": image("apiserver"),
     "cluster.controllerManager.image": image("controller-manager"),
     "cluster.scheduler.image": image("scheduler"),
-    // `name` also starts the names of nodes, so it cannot have every value.
+    // A name that is invalid as the stack file's `name` is accepted too, because the user could not set it there.
     "cluster.clusterName": (value: unknown) =>
       value === name || (typeof value === "string" && !clusterName.safeParse(value).success),
     "cluster.controlPlane": { endpoint: addresses.endpoint, localAPIServerPort: 6443 },
@@ -112,7 +112,7 @@ function nodeValues({ facts: { addresses, nodes } }: PatchContext, node: NodePla
   // The first disk of a VM is its system disk.
   const { installDisk = "/dev/sda" } = node.metal ?? {};
   const fits = (filter: string) => (keepsAddresses(patches, filter, subnets, node) ? Array.isArray : undefined);
-  // The certificate of the API has the addresses of all control planes.
+  // A worker can use any control plane as its endpoint, because the API's certificate has all their addresses.
   const endpoints = nodes
     .flatMap((each) => (each.role === "controlplane" ? each.addresses : []))
     .map((address) => `https://${address.includes(":") ? `[${address}]` : address}:6443`);
@@ -154,19 +154,20 @@ export function withoutRepeats(patches: readonly PlacedPatch[]): readonly Placed
   });
 }
 
-/** Removes the deletions that only make room for another form of a document. */
+/** Removes the user's deletions of generated documents that Orrery makes unnecessary: see {@link isIdleDeletion}. */
 export function withoutIdleDeletions(patches: readonly PlacedPatch[]): readonly PlacedPatch[] {
   return hasOwnSettings(patches) ? patches.filter((patch) => !isIdleDeletion(patch, patches)) : patches;
 }
 
-/** Returns false for the patches of a node in `kept`. */
+/** Returns whether the patches include Orrery's own settings. That is false for an imported node in `kept`. */
 function hasOwnSettings(patches: readonly PlacedPatch[]): boolean {
   return patches.some(({ path, content }) => !path && settingAt(content, "machine.kubelet.nodeIP"));
 }
 
 /**
- * Returns whether a patch deletes a generated document, which `talosctl` requires before it accepts a host name or the older
- * keys. Orrery chooses the form itself, and the deletion would remove its own settings.
+ * Returns whether a patch deletes a generated document, which `talosctl` requires before it accepts a host name or the
+ * older v1alpha1 keys. Orrery chooses between documents and keys itself, and the deletion would remove its own
+ * settings.
  */
 function isIdleDeletion(patch: PlacedPatch, patches: readonly PlacedPatch[]): boolean {
   const { kind } = patch.content;

@@ -1,6 +1,6 @@
 /**
- * Settings of the machine configuration that patches must not change, because Orrery manages them. The plan of a cluster
- * drops the problems of those that only repeat its values: `repeated-settings.ts`.
+ * Settings of the machine configuration that patches must not change, because Orrery manages them. A patch that only
+ * repeats Orrery's value is accepted later: see `repeated-settings.ts`.
  */
 import { type Problem, pathOf, uniqueByPath } from "../../config/problems.ts";
 

@@ -26,7 +26,7 @@ export function validate(
 ): Validated {
   const problems: Problem[] = [];
   let suspects = patches.filter(({ path }) => path !== undefined);
-  /** Applies Orrery's patches and the first suspects. */
+  /** Generates the configuration with Orrery's patches and the first `count` of the user's remaining patches. */
   const attempt = (count: number) => {
     const chosen = new Set(suspects.slice(0, count));
     const list = patches.filter((patch) => patch.path === undefined || chosen.has(patch));
@@ -45,7 +45,7 @@ export function validate(
       else low = middle + 1;
     }
     const culprit = suspects[high - 1];
-    // Orrery's own patches are only invalid for settings whose problems the plan reports.
+    // No patch of the user causes the error. Orrery's own patches only fail for settings that other checks report.
     if (!culprit) return { problems };
     // Syntax errors contain keys and line numbers, so the patch is applied again on its own, as the user wrote it.
     const { error: alone = "" } = generateAsWritten(generation, [culprit.content]);

@@ -4,7 +4,8 @@ import { parseAll } from "../../config/unique-keys.ts";
 
 /**
  * Returns the documents of a configuration. Their errors do not contain the invalid line, which can contain a secret.
- * Talos writes a text such as the serial number `12E3456` without quotes, because it is too large for a number.
+ * Talos writes a text such as the serial number `12E3456` without quotes, because it is too large for a number. The
+ * YAML library reads it as infinity, so its text is restored.
  */
 export function parseConfiguration(text: string, { merge = false } = {}): Document.Parsed[] {
   const documents = parseAll(text, { merge, prettyErrors: false });

@@ -23,7 +23,7 @@ export interface Generation {
   role: "controlplane" | "worker";
   /** Version that the node runs. */
   talos: string;
-  /** Version whose form the configuration has, see `formOf`. */
+  /** Talos version whose configuration format is generated, see `formOf`. */
   format: string;
   kubernetes: string;
 }
@@ -106,16 +106,18 @@ export function standInFor(name: string): string {
 
 function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
   const { talos } = generation;
-  // Prefers the release's own `talosctl`. If it is missing, the version that defines the form generates the text.
+  // Prefers the `talosctl` of the node's Talos version. If it is missing, that of the format (1.13 or 1.14) generates
+  // the text.
   const ofForm = talosctlPath(hasDocuments(talos) ? documentForm : olderForm);
-  // The provider generates the older form with that version too, but the newer form gets documents with each version.
+  // Up to Talos 1.13, that fallback can also validate, because Pulumi's Talos provider generates with 1.13 too. For
+  // later versions it cannot, because each adds documents.
   const suitable = suitableTalosctl(talos) ?? (hasDocuments(talos) || ofForm === "talosctl" ? undefined : ofForm);
   const program = suitable ?? ofForm;
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text, { mode: 0o600 });
     return name;
   };
-  // Later versions have an RSA key for service accounts, which takes seconds to generate.
+  // The throwaway secrets are for v1.6, because later versions have an RSA key, which takes seconds to generate.
   const created = secrets ? undefined : talosctl(program, ["gen", "secrets", "--talos-version", "v1.6"], folder);
   if (created && created.status !== 0) return suitable ? failureOf(created) : {};
   secrets ??= readFileSync(join(folder, "secrets.yaml"), "utf8");

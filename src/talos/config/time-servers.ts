@@ -27,7 +27,10 @@ export function timeServersOf({ config, shared, deployed }: PatchContext, node: 
   return isNeeded ? [defaultTimeServer] : undefined;
 }
 
-/** Talos ignores `useNTS` in a document without servers, and rejects the deletion of a key that does not exist. */
+/**
+ * Returns whether a patch only works if a server is named. Talos ignores `useNTS` in a document without servers, and
+ * rejects the deletion of a key that does not exist.
+ */
 function needsServer(patch: PlacedPatch): boolean {
   if (settingAt(patch.content, "ntp.useNTS") !== undefined) return true;
   return withOlderKeys([patch]).some(({ content }) =>

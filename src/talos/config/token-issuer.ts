@@ -1,9 +1,10 @@
 /**
- * Talos uses the endpoint as the issuer and the audience of service account tokens. A cluster with another endpoint keeps
- * its first issuer: before Talos 1.13, the flag has only one value, and during a rollout, API servers that have not changed
- * yet would reject tokens of a new one. A token is valid if it shares one audience with the server, so there can be two.
- * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/k8s: control_plane_static_pod.go in v1.11.6 to
- * v1.13.0, and control_plane_final.go in v1.14.1.
+ * Keeps service account tokens valid when the API endpoint changes. Talos uses the endpoint as the issuer and the
+ * audience of service account tokens. The cluster keeps its first issuer: before Talos 1.13, `service-account-issuer`
+ * has only one value, and during a rollout, API servers that have not changed yet would reject tokens of a new one. A
+ * token is valid if it shares one audience with the server, so there can be two.
+ * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/k8s: control_plane_static_pod.go in
+ * v1.11.6 to v1.13.0, and control_plane_final.go in v1.14.1.
  */
 import type { ClusterFacts, Deployed, NodePlan } from "../../model/facts.ts";
 import { hasDocuments } from "./forms/versions.ts";

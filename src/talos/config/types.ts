@@ -94,7 +94,11 @@ export interface PatchContext {
   requirements: readonly MachineRequirement[];
   /** Cluster in the state of the stack. @default none */
   deployed?: MaybeObserved;
-  /** Whether VMs install to `/dev/sda`, nameservers keep their order, and lists keep harmless double entries. @default false */
+  /**
+   * This flag and the next three reproduce the patches of earlier Orrery versions, so that deployed nodes do not
+   * change. With this one, VMs install to `/dev/sda`, nameservers keep their order, and lists keep harmless duplicates.
+   * @default false
+   */
   isFirstForm?: boolean;
   /** Whether links accept router advertisements, and etcd can use automatic addresses. @default false */
   acceptsAdvertisements?: boolean;

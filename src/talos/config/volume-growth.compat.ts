@@ -7,7 +7,7 @@ export function hasLimitedVolume({ settings }: NodePlan): boolean {
 
 /**
  * Returns whether a node's limited volumes must be allowed to grow, because one of its disks has been enlarged. The
- * disk size is not in the configuration, so the node's record in the state keeps this result for later runs.
+ * disk size is not in the configuration, so the Pulumi state stores this result as `growsVolumes` for later runs.
  */
 export function mustGrowVolumes(node: NodePlan, before: DeployedNode | undefined): boolean {
   const hasLargerDisk = node.vm?.disks.some((disk) =>

@@ -1,4 +1,7 @@
-/** etcd needs a majority of its members, so an even number of them has no benefit. */
+/**
+ * Checks the number of control plane nodes. etcd needs a majority of its members, so an even number of them has no
+ * benefit.
+ */
 
 import type { ClusterConfig } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";

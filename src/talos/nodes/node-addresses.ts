@@ -1,4 +1,4 @@
-/** Addresses of nodes: derived from the suffix, or set in the stack file. */
+/** Addresses of nodes: derived from the suffix (the node's number in its cluster), or set in the stack file. */
 import type { ClusterConfig } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { addressInRange } from "../../model/addressing.ts";
@@ -15,7 +15,7 @@ export function planNodeAddresses(
   isMetalWorker = false,
 ): { addresses: string[]; problems: Problem[] } {
   const cidrs = plan.nodeSubnets.map(({ cidr }) => cidr);
-  // Control planes share the link of the VIP, and VMs that of the bridge.
+  // Only bare-metal workers can be in `otherSubnets`: control planes must share the VIP's link, and VMs the bridge's.
   const allowed = [...cidrs, ...(isMetalWorker ? (plan.otherSubnets ?? []).map(({ cidr }) => cidr) : [])];
   const hint = "bare-metal workers can be in network.otherSubnets of mode external";
   const problems = (given ?? []).flatMap((address, index) =>

@@ -74,8 +74,8 @@ export function deviceUses(placed: readonly Placed[], config: ClusterConfig, pro
 }
 
 /**
- * Returns whether one use can only get devices that another one can get. Two mappings can contain the same device, and a
- * PCI address without a function, such as `0000:01:00`, stands for all functions.
+ * Returns whether every device that `use` can get is also available to `other`. Two mappings can contain the same
+ * device, and a PCI address without a function, such as `0000:01:00`, stands for all functions.
  */
 export function competesWith(use: DeviceUse, other: DeviceUse): boolean {
   if (use.device.kind !== other.device.kind || use.host !== other.host) return false;

@@ -1,4 +1,7 @@
-/** VM IDs and MAC addresses of nodes: derived from cluster ID and suffix, or set in the stack file. */
+/**
+ * VM IDs and MAC addresses of nodes: derived from the cluster ID and the node's number (its suffix), or set in the
+ * stack file.
+ */
 import type { ClusterConfig, NodeOverride } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import { macAddress, vmId } from "../../model/addressing.ts";

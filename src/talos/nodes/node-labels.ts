@@ -21,7 +21,10 @@ export function isRestricted(key: string): boolean {
   return /(^|\.)(kubernetes|k8s)\.io$/.test(domain) && (!permitted.test(key) || ofKubelet.test(key));
 }
 
-/** Returns the labels of workers that neither they nor Orrery can set. Orrery sets other restricted ones as an administrator. */
+/**
+ * Reports labels of workers that the kubelet would overwrite. Other restricted labels are allowed, because Orrery sets
+ * them as an administrator.
+ */
 export function kubeletLabelProblems(config: ClusterConfig, members: readonly Member[]): Problem[] {
   const places = settingsPlaces(config, members).filter(({ roles }) => roles.includes("worker"));
   return places.flatMap(({ path, settings: { labels = {} } }) =>

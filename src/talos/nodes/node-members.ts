@@ -1,6 +1,6 @@
 /**
  * Determines the nodes of a cluster: name, role, pool and suffix of each, from the pools and bare-metal machines in the
- * stack file.
+ * stack file. The suffix is a node's number in its cluster, from which its default name and addresses are derived.
  */
 import type { ClusterConfig, MetalNode } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
@@ -135,8 +135,8 @@ export function nodeName(clusterName: string, pool: string, suffix: number, firs
 }
 
 /**
- * The first suffix must not depend on the existing nodes, because names would change: `wk` has a fixed one, others
- * start at a multiple of ten.
+ * Returns the default first suffix of a pool: 21 for `wk`, and otherwise the start of the range of ten that has its
+ * suffixes (31, 41 and so on). It must not depend on which nodes exist, because their names would change.
  */
 function firstSuffixOf(pool: string, suffixes: number[] | undefined): number | undefined {
   if (pool === "wk") return workerRange.first;
@@ -194,7 +194,10 @@ function rangeProblems(members: Member[], config: ClusterConfig): Problem[] {
   return uniqueByPath(problems);
 }
 
-/** On an existing network, users choose the suffix that matches a machine's address. */
+/**
+ * Returns a hint for a suffix outside its range. On an existing network, users often pick the last number of a
+ * machine's address, so the hint names a free suffix and shows how to keep the address.
+ */
 function addressHint({ suffix, path, metal }: Member, free: number, { network }: ClusterConfig): string | undefined {
   if (network.mode !== "external" || path.endsWith(".count") || suffix < 1) return undefined;
   const start = `a suffix doesn't have to match the address: use ${free}`;

@@ -23,7 +23,7 @@ export function withKubernetesName<Member extends Named>(
   const { name: hostName } = member;
   const name = shortName(hostName);
   if (name === hostName) return member;
-  // A deployed node can have its name without the domain, and a running node cannot be renamed.
+  // A node that was deployed without the domain keeps its short name, because a running node cannot be renamed.
   if (hasNoDomain(deployed?.get(name)) && !deployed?.has(hostName)) return { ...member, name };
   return { ...member, name: registersWithDomain(config, member) ? hostName : name, hostName };
 }

@@ -49,8 +49,9 @@ export function controlPlaneHosts(
 }
 
 /**
- * Selects the host of a node: that of its override, the preferred one, or round robin by suffix over the hosts of its
- * pool, so that a new or removed node does not move others. A node with devices only runs on hosts that have them.
+ * Selects the host of a node: that of its override, the preferred one, or round robin by its number (the suffix) over
+ * the hosts of its pool, so that a new or removed node does not move others. A node with devices only runs on hosts
+ * that have them.
  * @param preferred host, such as that of the deployed node. @default none
  */
 export function placeNode(

@@ -51,7 +51,8 @@ export function planNodes(
   const { members, problems } = planMembers(config, addresses.clusterName, deployed);
   const planes = controlPlaneHosts(members, config, shared.proxmox, deployed);
   const hostOf = ({ name, role }: Member) => (role === "controlplane" ? planes.get(name) : homeOf(deployed?.get(name)));
-  // Nodes with a suffix outside their range are reported, and cannot be planned.
+  // Nodes whose suffix (their number in the cluster) is outside the range of their role are reported, and cannot be
+  // planned.
   const planned = members.filter(inRange).map((member) => planNode(member, config, shared, addresses, hostOf(member)));
   const nodes = planned.map(({ node }) => node);
   const virtual = planned.flatMap(({ member, node }) => (node.vm ? [{ member, host: node.vm.host }] : []));
@@ -121,7 +122,8 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
     if (metal.macAddress) node.macAddress = metal.macAddress;
     const link = planMetalLink(metal, config);
     problems.push(...metalLinkProblems(metal, link, addresses, plan, member.path.replace(/\.suffix$/, "")));
-    // A machine that boots from the network only has the address of its lease.
+    // A machine that boots from the network only has its DHCP lease, so its IPv4 address is the default for maintenance
+    // mode.
     const leased = metal.netboot && addresses.find((address) => !address.includes(":"));
     node.metal = {
       maintenanceAddress: metal.maintenanceAddress ?? (leased || addresses[0]) ?? "",

@@ -1,4 +1,4 @@
-/** Determines what a node provides to its image: devices, kernel modules and configurations of services. */
+/** Finds what a node offers to the extensions in its image: devices, kernel modules and configurations of services. */
 import type { SharedConfig } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { valueAt } from "../../config/schema-tree.ts";

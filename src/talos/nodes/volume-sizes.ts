@@ -1,6 +1,6 @@
 /**
- * Reports user volumes without a disk that is large enough. Talos would wait for one indefinitely, and use the first volume
- * of a pod that Proxmox attaches to the VM.
+ * Reports user volumes without a disk that is large enough. Talos would wait for one indefinitely, and then take the
+ * first disk that Proxmox VE attaches to the VM for a pod's volume.
  */
 import type { ClusterConfig, NodeSettings } from "../../config/index.ts";
 import { forAllNodes, type Problem, problemIf } from "../../config/problems.ts";
@@ -54,6 +54,7 @@ function diskProblem({ node, path }: Use): Problem {
 }
 
 /**
+ * Returns whether a data disk is left for a volume. Each volume without `maxSizeGiB` takes the rest of one disk.
  * Source: github.com/siderolabs/talos, v1.11.5: internal/app/machined/pkg/controllers/block/internal/volumes
  * (`CompareVolumeConfigs`: volumes with a maximum size are created first; `CreatePartition`).
  */
@@ -68,7 +69,9 @@ function isOnDataDisk({ diskMatch }: Use["volume"]): boolean {
   return diskMatch.includes("!system_disk");
 }
 
-/** Returns undefined if the plan does not know all disks: PCI devices can be some. */
+/**
+ * Returns the sizes of a VM's disks; undefined for bare metal, or if a passed-through PCI device could be another disk.
+ */
 function diskSizes({ vm, gpu, settings }: NodePlan): number[] | undefined {
   return gpu || settings.pciDevices ? undefined : vm?.disks.map(({ sizeGiB }) => sizeGiB);
 }

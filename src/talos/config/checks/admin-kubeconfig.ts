@@ -1,6 +1,6 @@
 /**
- * Orrery's own kubeconfig comes from Talos, and so has the lifetime that a patch sets. A short one would always be due for
- * renewal, and could expire during an upgrade.
+ * Warns about a patch that shortens the lifetime of admin kubeconfigs. Orrery's own kubeconfig comes from Talos, and so
+ * has the lifetime that a patch sets. A short one would always be due for renewal, and could expire during an upgrade.
  * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0: pkg/talos/talos_cluster_kubeconfig_resource.go.
  */
 import { orrery } from "../../../config/command-name.ts";
@@ -21,7 +21,7 @@ export const shortKubeconfig: Check = (subject) => {
   const effect = isAlwaysDue
     ? "is then always drift, and can expire during an upgrade"
     : "is then always reported as expiring";
-  // An error would also stop the repair and the recovery of a cluster that has the patch.
+  // Only a warning, because an error would also stop the repair and the recovery of a cluster that has the patch.
   return findingAt(subject, key, {
     isWarning: true,
     ...(isAlwaysDue && { risk: "short-kubeconfig" }),

@@ -55,7 +55,10 @@ export const componentFlags: Check = (subject) =>
       }),
     );
 
-/** The controller manager only checks these flags when it becomes the leader. */
+/**
+ * Reports `node-cidr-mask-size` flags that do not fit the pod ranges. The controller manager itself only checks them
+ * when it becomes the leader, and then exits.
+ */
 export const maskFlags: Check = (subject) => {
   const allowed = subject.addresses.podSubnets.map(maskFlagOf);
   const flags = entriesAt(subject.main, managerFlags.join(".")).flatMap(([flag]) =>
@@ -71,7 +74,7 @@ export const maskFlags: Check = (subject) => {
 
 interface Dependency {
   key: string;
-  /** Value that causes it. @default true */
+  /** Value of the key that needs another component. @default true */
   value?: string;
   /** @default both */
   role?: Subject["role"];
@@ -123,7 +126,7 @@ export function missingDependencies(subject: Subject, manifests: string): Machin
   return dependencies.flatMap((dependency) => {
     const { key, value = "true", role = subject.role, message, hint, providedBy } = dependency;
     if (role !== subject.role || String(settingAt(subject.main, key)) !== value) return [];
-    // An add-on that provides it sets one of the keys.
+    // No warning if Orrery sets one of the related keys itself, because an add-on then provides the missing component.
     const keys = dependencies.filter((other) => other.message === message).map((other) => other.key);
     if (keys.some((each) => isSetByOrrery(subject, each)) || providedBy?.test(manifests)) return [];
     return findingAt(subject, key, { message, hint, isWarning: true });
@@ -172,7 +175,10 @@ export function missingModules(subject: Subject, extensions: readonly string[]):
   });
 }
 
-/** Talos gives no pod the capability to load a module, so kube-proxy cannot do that itself. */
+/**
+ * Reports kube-proxy in IPVS mode without its kernel modules. Talos gives no pod the capability to load a module, so
+ * kube-proxy cannot do that itself.
+ */
 export const unloadedIpvs: Check = (subject) => {
   const { main, release, role } = subject;
   if (role === "worker" || !talosHas(release.talos, "ipvsModules")) return [];

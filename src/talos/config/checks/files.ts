@@ -1,5 +1,5 @@
 /**
- * Files that fail the boot, and mounts that keep the kubelet from starting.
+ * Reports entries of `machine.files` that fail the boot, and mounts that keep the kubelet from starting.
  * Source: github.com/siderolabs/talos, v1.13.9: `WriteUserFiles` in internal/app/machined/pkg/runtime/v1alpha1,
  * internal/app/machined/pkg/system/services/kubelet.go, and the root file system in the Dockerfile.
  */
@@ -35,7 +35,9 @@ export const missingFiles: Check = (subject) => {
   });
 };
 
-/** Talos creates the source of each mount as a folder, which fails in its read-only root file system. */
+/**
+ * Reports kubelet mounts whose source is in Talos' read-only root file system, where Talos fails to create the folder.
+ */
 export const unwritableMounts: Check = (subject) =>
   listAt(subject.main, "machine.kubelet.extraMounts").flatMap(({ source }) => {
     if (typeof source !== "string" || !source.startsWith("/")) return [];

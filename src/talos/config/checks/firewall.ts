@@ -1,5 +1,5 @@
 /**
- * Ports that Talos' ingress firewall closes, although the cluster needs them.
+ * Reports patches with which Talos' ingress firewall closes ports that the cluster needs.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/nftables_chain_config.go.
  */
 import type { NodePlan } from "../../../model/facts.ts";
@@ -18,7 +18,10 @@ interface Port {
   isRemote?: true;
 }
 
-/** All use TCP. Nodes open their BGP sessions themselves. The UDP port of Cilium's tunnels for `otherSubnets` is not checked. */
+/**
+ * The required ports, all TCP. BGP needs none, because nodes open its sessions themselves. The UDP port of Cilium's
+ * tunnels for `otherSubnets` is not checked.
+ */
 const ports: Port[] = [
   { number: 2379, service: "etcd", on: "controlplane", from: "controlplane" },
   { number: 2380, service: "etcd peers", on: "controlplane", from: "controlplane" },
@@ -87,7 +90,7 @@ function warningFor(
   const subnet = nodeSubnetOf(subject);
   const sources = remoteSourcesOf(subject, [rule]);
   if (sources.every((source) => allows(rule, source))) return undefined;
-  // Talos only tracks connections with `ingress: block`.
+  // Without `ingress: block`, Talos does not track connections, so a rule for these ports also drops replies.
   if (["tcp", "udp"].some((protocol) => ephemeralPorts.every((port) => selects(rule, port, protocol)))) {
     const message = "also drops the answers of registries, DNS servers and NTP servers outside its subnets";
     const hint = `leave out the ports ${ephemeralPorts.join("-")}, or add a NetworkDefaultActionConfig with ingress: block`;
@@ -103,7 +106,7 @@ function warningFor(
 function isClosed(subject: Subject, port: Port, rules: readonly Plain[], isAllowed: (client: Range) => boolean) {
   if (port.isRemote && !remoteSourcesOf(subject, rules).some(isAllowed)) return true;
   const { node, nodes } = subject;
-  // Cluster API chooses the addresses of its machines.
+  // The addresses of Cluster API's machines are unknown, so one allowed address in the node subnet is enough.
   const isOfMachines = (source: Range) => contains(nodeSubnetOf(subject), source) && isAllowed(source);
   if (!node) return !remoteSourcesOf(subject, rules).some(isOfMachines);
   const clients = nodes.filter(({ name, role }) => name !== node.name && role === (port.from ?? role));

@@ -77,7 +77,7 @@ export function checkConfigurations(context: PatchContext, reported: readonly Pr
     generation: generationOf(facts, node),
     extensions: node.image?.extensions ?? ofRelease,
   }));
-  // An imported cluster had its DNS before it had a stack file.
+  // An imported cluster (one with `kept`) already has a DNS service, so a patch can disable CoreDNS without a warning.
   const provided = [...config.provided, ...(config.kept ? [dnsService] : [])];
   const checked = checkCandidates(candidates, (patches, role) => mergedPatches(patches, context, role), provided);
   return { ...checked, warnings: [...checked.warnings, ...emptyPatches(config).map(describe)] };

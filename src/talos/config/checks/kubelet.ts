@@ -1,5 +1,5 @@
 /**
- * Settings that Talos validates, and with which the kubelet does not start.
+ * Reports settings that pass Talos' validation, but keep the kubelet from starting.
  * Source: github.com/kubernetes/kubernetes: pkg/kubelet/apis/config/validation/validation.go and
  * pkg/kubelet/eviction/helpers.go (`ParseThresholdConfig`).
  */
@@ -23,7 +23,8 @@ export const kubeletKeys: Check = (subject) =>
     if (value === null || type?.accepts(value)) return [];
     if (type) return findingAt(subject, keys, { value, message: `is not valid, ${fails}`, allowed: type.expected });
     const hint = suggestion(key, [...kubeletFields.keys()]);
-    // A newer version of Talos can support more keys.
+    // The list of keys is that of Talos 1.13. On a newer version, an unknown key is only reported if it looks like a
+    // typo.
     if (!hint && minorNumber(subject.release.talos) > minorNumber(olderForm)) return [];
     return findingAt(subject, keys, { message: `is not a setting of the kubelet, ${fails}`, hint });
   });

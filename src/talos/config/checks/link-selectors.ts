@@ -1,6 +1,7 @@
 /**
- * Selectors that also match VLANs, which have the MAC address of their port. Talos applies an entry to every link that it
- * matches, including the links that the entry has created. A `LinkAliasConfig` only matches physical links.
+ * Reports device selectors in patches that also match VLANs, which have the MAC address of their port. Talos applies an
+ * entry to every link that it matches, including the links that the entry has created. A `LinkAliasConfig` only matches
+ * physical links.
  * Source: github.com/siderolabs/talos, v1.14.1: device_config.go and link_alias_config.go in
  * internal/app/machined/pkg/controllers/network.
  */

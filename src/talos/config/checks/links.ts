@@ -1,6 +1,6 @@
 /**
- * Patches for the link that has the node's addresses. Talos only merges entries with the same name, and applies all
- * others to the link together with Orrery's.
+ * Reports patches that conflict with Orrery's settings for the link that has the node's addresses. Talos only merges
+ * entries with the same name, and applies all others to the link together with Orrery's.
  * Source: github.com/siderolabs/talos, v1.13.9: `NetworkDeviceList.Merge` in pkg/machinery/config/types/v1alpha1.
  */
 import { isIP } from "node:net";
@@ -113,7 +113,8 @@ function memberFindings(
   if (!isBelow && node.addresses.some((address) => addresses.includes(canonicalAddress(address)))) {
     return [{ path, message: "has an address of the node, which Orrery gives to another link", hint }];
   }
-  // Only the machine knows which name belongs to a MAC address.
+  // Which port has the node's MAC address is unknown here, so a bond or bridge that could contain it only gets a
+  // warning.
   const isUnused = addresses.length === 0 && parent.dhcp !== true && listAt(parent, "vlans").length === 0;
   const isUnknown = members.some(({ deviceSelector }) => !/Addr/.test(Object.keys(deviceSelector ?? {}).join()));
   if (!macAddress || metal.interface || !isUnused || !isUnknown) return [];
@@ -173,7 +174,8 @@ function isLinkOf(node: NodePlan, { release }: Subject, { interface: name, devic
   const { hardwareAddr, permanentAddr, physical, ...others } = deviceSelector as Plain;
   const pattern = hardwareAddr ?? permanentAddr;
   if (physical === false || isVirtual) return false;
-  // The MAC address of a port with only a name is unknown.
+  // If the stack file only names the port, its MAC address is unknown, so only a selector for all links certainly
+  // matches.
   if (metal?.interface && !macAddress) return pattern === undefined && Object.keys(others).length === 0;
   if (pattern !== undefined) {
     const expression = String(pattern)

@@ -1,4 +1,4 @@
-/** Settings with which a component runs, but no longer fits the rest of the cluster. */
+/** Reports patches with which a component starts, but no longer fits the rest of the cluster. */
 import { isIP } from "node:net";
 import { contains, nthAddress, parseRange } from "../../../model/ranges.ts";
 import { documentId, listAt, settingAt } from "../patches/stack-patches.ts";
@@ -51,7 +51,10 @@ export const overridingFlags: Check = (subject) =>
     return findingAt(subject, key, { message, hint: remove, isWarning: true });
   });
 
-/** Talos gives the DNS service the tenth address of each range of services. */
+/**
+ * Warns if `clusterDNS` does not point to CoreDNS. Talos gives the DNS service the tenth address of each range of
+ * services.
+ */
 export const otherDns: Check = (subject) => {
   const services = subject.addresses.serviceSubnets.map((cidr) => nthAddress(parseRange(cidr), 10));
   const servers = listAt<string>(subject.main, "machine.kubelet.clusterDNS");
@@ -64,7 +67,10 @@ export const otherDns: Check = (subject) => {
   });
 };
 
-/** The admission plug-in NodeRestriction rejects such a change of a node, together with that of its labels. */
+/**
+ * Warns about `machine.nodeTaints` on workers. The admission plug-in NodeRestriction rejects a worker's change of its
+ * own taints, together with the labels in the same request.
+ */
 export const taintsOfWorkers: Check = (subject) => {
   if (subject.role !== "worker" || entriesAt(subject.main, "machine.nodeTaints").length === 0) return [];
   const message = "has no effect, because Kubernetes does not allow a worker to change its taints";

@@ -1,8 +1,8 @@
 /**
- * Proxies that would also get the connections inside the cluster. Orrery does not add to `no_proxy` itself, because a
- * changed variable reboots a node.
- * Source: github.com/siderolabs/talos, v1.13.9: internal/pkg/environment, which etcd, trustd, the kubelet and containerd
- * use; golang.org/x/net: http/httpproxy.
+ * Warns if an HTTPS proxy would also get the connections inside the cluster. Orrery does not add to `no_proxy` itself,
+ * because a changed variable reboots a node.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/pkg/environment, which etcd, trustd, the kubelet and
+ * containerd use; golang.org/x/net: http/httpproxy.
  */
 import { isIP } from "node:net";
 import { hostOfEndpoint } from "../../../model/endpoint.ts";

@@ -9,7 +9,7 @@ import { documentId, isDeletion, type PlacedPatch, type Plain, settingAt } from 
 /** The configuration of a node, or of all nodes with one role in a downstream cluster. */
 export interface Subject {
   role: NodePlan["role"];
-  /** @default unknown: Cluster API creates the machines */
+  /** Undefined in a downstream cluster, whose machines Cluster API creates. */
   node?: NodePlan;
   /** All nodes of the cluster; empty if Cluster API creates them. */
   nodes: readonly NodePlan[];
@@ -17,18 +17,21 @@ export interface Subject {
   release: Release;
   /** All patches in order, as they were written. */
   patches: readonly PlacedPatch[];
-  /** Documents of the generated configuration, with older keys for all settings that have one. */
+  /** Documents of the generated configuration, with settings moved to their v1alpha1 keys where such keys exist. */
   documents: readonly Plain[];
   /** The document without a kind. */
   main: Plain;
 }
 
 export interface MachineConfigProblem extends Problem {
-  /** True if the configuration can work with something that the plan does not know. @default false */
+  /**
+   * True if it is only a warning, because the configuration can work with something that Orrery cannot see. @default
+   * false
+   */
   isWarning?: true;
-  /** Name in `acceptRisks`, for a warning that needs a decision. @default it needs none */
+  /** Key in `acceptRisks`, if the user must fix this warning or accept it there. @default an ordinary warning */
   risk?: string;
-  /** Whether the fix of a risk only reaches new nodes. @default false */
+  /** Whether correcting the stack file only helps nodes that are created afterwards. @default false */
   needsNewNodes?: true;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Mounts that cover a folder of Talos. Talos accepts any mount point for `machine.disks`, and moves no data.
- * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/block (user_disk_config.go, and
- * the system volumes in internal/volumes/volumeconfig), pkg/machinery/constants, and the mounts of the kubelet in
+ * Reports mounts in patches that hide a system folder of Talos. Talos accepts any mount point for `machine.disks`, and
+ * moves no data.
+ * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/block (user_disk_config.go,
+ * and the system volumes in internal/volumes/volumeconfig), pkg/machinery/constants, and the mounts of the kubelet in
  * internal/app/machined/pkg/system/services/kubelet.go.
  */
 import { posix } from "node:path";
@@ -25,7 +26,10 @@ const systemFolders: readonly [folder: string, content: string, volume?: string]
   ),
 ];
 
-/** The kubelet must see these as the runtime does. Mounts below them, and in other places, are common. */
+/**
+ * Folders that `extraMounts` must not replace, because the kubelet must see the same content as the container runtime.
+ * Mounts below them are common, and allowed.
+ */
 const foldersOfKubelet: readonly string[] = ["/var/lib/kubelet", "/var/lib/containerd"];
 
 interface SystemMount {
@@ -101,7 +105,7 @@ export const systemMounts: Check = ({ patches, main, role }) => {
 /** Rejects a mount that a running node does not have, and the removal of the one with the data of etcd. */
 export function systemMountProblem(running: Plain, next: Plain, role: Role): string | undefined {
   const [before, after] = [systemMountsIn(running, role), systemMountsIn(next, role)];
-  // Another path can name the same device.
+  // Mounts are compared by mount point only, because two paths can name the same device.
   const lacking = (others: SystemMount[]) => (mount: SystemMount) =>
     !others.some(({ point }) => isWithin(point, mount.point) && isWithin(mount.point, point));
   const added = after.find(lacking(before));

@@ -1,5 +1,6 @@
 /**
- * Volumes that find no space on the system disk. Talos creates EPHEMERAL first, and by default with all free space.
+ * Reports volumes that would find no space on the system disk. Talos creates EPHEMERAL first, and by default with all
+ * free space.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/block/internal/volumes.
  */
 
@@ -55,7 +56,10 @@ export const unencryptedPartitions: Check = (subject) => {
     .flatMap((label) => findingAt(subject, "provisioning", finding, `VolumeConfig/${label}`));
 };
 
-/** `talosctl` drops these fields of a volume when it merges a later patch without them. Seen with 1.11.5 to 1.14.1. */
+/**
+ * Warns about a volume's disk selector or minimum size that `talosctl` drops when it merges a later patch without them.
+ * Seen with 1.11.5 to 1.14.1.
+ */
 export const droppedProvisioning: Check = (subject) =>
   subject.documents.flatMap((document) =>
     [selector, "provisioning.minSize"].flatMap((key) => {
@@ -104,7 +108,7 @@ function selectsSystemDisk(match: string, node?: NodePlan): boolean {
   return hasOneDisk(node) || (isNamed && !match.includes("||"));
 }
 
-/** Devices that are passed through can be disks. */
+/** Returns whether a VM certainly has only its system disk. A passed-through device could be another disk. */
 function hasOneDisk(node?: NodePlan): boolean {
   return node?.vm?.disks.length === 1 && !node.gpu && !node.settings.pciDevices && !node.settings.usbDevices;
 }
@@ -118,7 +122,7 @@ function gibOf(size: unknown, diskGiB: number): number {
   return minus ? diskGiB - gib : gib;
 }
 
-/** Talos does not boot if `machine.disks` names the disk that it is installed on, or one that does not exist. */
+/** Reports entries of `machine.disks` that name the system disk or a missing disk, with which Talos does not boot. */
 export const partitionedDisks: Check = (subject) => {
   const { vm, metal } = subject.node ?? {};
   return listAt(subject.main, "machine.disks").flatMap(({ device }) => {

@@ -1,4 +1,7 @@
-/** Values that differ between the two forms. A value of an unexpected shape stays unchanged, so that Talos reports it. */
+/**
+ * Converts values between the two forms of a machine configuration: the older v1alpha1 keys, and the separate documents
+ * of Talos 1.14. A value of an unexpected shape stays unchanged, so that Talos reports it.
+ */
 import { isObject } from "../../../config/is-object.ts";
 import { listAt, settingAt } from "../patches/stack-patches.ts";
 
@@ -22,7 +25,7 @@ const encode = (pem: unknown) => (typeof pem === "string" ? Buffer.from(pem).toS
 /** Negates a boolean, for a setting that is called `enabled` in one form and `disabled` in the other. */
 export const opposite: Codec = { toOlder: not, toDocument: not };
 
-/** For a key that is read, but written as another one. */
+/** For a field that is converted from the document to the older key, but never back. */
 export const onlyRead: Codec = { fitsDocument: () => false };
 
 export const flag: Codec = { ...onlyRead, toOlder: (value) => (typeof value === "number" ? String(value) : value) };
@@ -47,14 +50,16 @@ export const secretboxKey: Codec = {
       .flatMap((provider) => listAt(provider, "secretbox.keys"))[0]?.secret ?? value,
 };
 
-/** An entry with a protocol stays an object. */
+/**
+ * Converts between `{ address }` and a plain address. An entry with a protocol stays an object, and needs the document.
+ */
 export const nameServers: Codec = {
   toOlder: each((entry) => (isObject(entry) && Object.keys(entry).join() === "address" ? entry.address : entry)),
   toDocument: each((entry) => (isObject(entry) ? entry : { address: entry })),
   fitsOlder: all((entry) => !isObject(entry)),
 };
 
-/** The older key also lists PTP devices. */
+/** The older key also lists PTP devices (`/dev/...`), which the document's `ntp.servers` does not accept. */
 export const timeServers: Codec = { fitsDocument: all((entry) => !String(entry).startsWith("/")) };
 
 /** Source: github.com/siderolabs/talos, v1.14.1: `deniedArgPrefixes` in pkg/machinery/config/types/k8s/apiserver.go. */

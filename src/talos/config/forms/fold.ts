@@ -1,4 +1,7 @@
-/** Reads the documents of Talos 1.14 as the older keys with the same meaning. Pure functions. */
+/**
+ * Converts ("folds") the separate documents of Talos 1.14 to the older v1alpha1 keys of the main document, so that
+ * other code only has to read one form. Pure functions.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { isObject } from "../../../config/is-object.ts";
 import { isDeletion, listAt, type PlacedPatch, type Plain, settingAt } from "../patches/stack-patches.ts";
@@ -37,7 +40,10 @@ export function folded(documents: readonly Plain[]): Plain[] {
   return [main, ...rests.flatMap((rest) => withoutDefaults(rest, main))];
 }
 
-/** Splits a patch. A main document, and a document without older keys, stay as they are. */
+/**
+ * Splits a patch into the settings that have older keys, and the rest. A main document, and a document without older
+ * keys, stay as they are.
+ */
 export function foldedPatch(patch: Plain): Folded {
   if (patch.kind === undefined) return { older: patch };
   const kind = kindOf(patch.kind);
@@ -66,7 +72,9 @@ export function withOlderKeys(patches: readonly PlacedPatch[]): PlacedPatch[] {
   });
 }
 
-/** Returns the path in a patch for one with older keys, such as `machine.kubelet.extraArgs.v`; empty if it has none. */
+/**
+ * Translates an older path, such as `machine.kubelet.extraArgs.v`, to the path in this patch; empty if there is none.
+ */
 export function pathIn(patch: Plain, older: string): string {
   if (patch.kind === undefined) return older;
   if (patch.kind === nodeKind && older === schedulingKey) return "taints";
@@ -130,8 +138,8 @@ function withoutDefaults(document: Plain, main: Plain): Plain[] {
 }
 
 /**
- * Returns whether etcd is encrypted as the form of the cluster does it. The name of the key is stored with each Secret. The older
- * form also reads Secrets that are not encrypted.
+ * Returns whether etcd has the encryption that Talos generates for the cluster's form. The name of the key is stored
+ * with each Secret. The older form also reads Secrets that are not encrypted.
  */
 function isDefaultEncryption(document: Plain, all: readonly Plain[]): boolean {
   const secret = settingAt(foldedPatch(document).older, "cluster.secretboxEncryptionSecret");

@@ -1,5 +1,6 @@
 /**
- * The older keys of the main document, and the documents that replace them.
+ * Maps the older v1alpha1 keys of Talos' main document to the separate documents that replace them from Talos 1.14 on.
+ * The keys are called the older form, and the documents the newer form.
  * Source: github.com/siderolabs/talos, v1.14.1: `V1Alpha1ConflictValidate` in pkg/machinery/config/types.
  */
 import * as codecs from "./codecs.ts";
@@ -27,7 +28,7 @@ export interface Section {
   isDefault?: boolean;
   /** Whether Talos rejects the documents on workers. @default false */
   isOfControlPlanes?: boolean;
-  /** Whether it never changes its form. @default false */
+  /** Whether the section always stays in the form that Talos generates, whatever the patches use. @default false */
   isFixed?: boolean;
   /** Main document with the defaults of the older form, which saves two runs of `talosctl`. @default generated */
   olderDefaults?: Record<string, unknown>;
@@ -71,7 +72,7 @@ export const etcdSection: Section = {
 };
 
 export const sections: readonly Section[] = [
-  // Before the kubelet, which has some of its older keys.
+  // Must come before the kubelet's section, because some of these older keys are also below `machine.kubelet`.
   ofFields(nodeKind, [
     ...below("machine.kubelet", "nodeIP registerWithFQDN skipNodeRegistration"),
     ["labels", "machine.nodeLabels"],

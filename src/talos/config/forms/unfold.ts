@@ -1,4 +1,6 @@
-/** Writes patches with older keys as the documents of Talos 1.14. Pure functions. */
+/**
+ * Converts ("unfolds") patches with the older v1alpha1 keys to the separate documents of Talos 1.14. Pure functions.
+ */
 import { isObject } from "../../../config/is-object.ts";
 import { isDeletion, type Plain, settingAt } from "../patches/stack-patches.ts";
 import { deletion, documentOf, isEmpty, put, take } from "./paths.ts";

@@ -17,17 +17,18 @@ export function hasDocuments(version: string): boolean {
   return talosHas(version, "componentDocuments");
 }
 
-/** Returns the version that the secrets of a new cluster store, and from which {@link formOf} reads its form. */
+/** Returns the Talos version to store with a new cluster's secrets. {@link formOf} later derives the form from it. */
 export function formOfNew(talos: string): string {
   return hasDocuments(talos) ? documentForm : talos;
 }
 
 /**
  * Returns the version whose form the configurations of a cluster have.
- * @param stored in its secrets. A patch number marks a cluster whose configurations the provider has generated
+ * @param stored version in the cluster's Talos secrets. A full version such as `v1.14.1` means that Pulumi's Talos
+ * provider has generated the configurations, which then have the older form
  */
 export function formOf(talos: string, stored = formOfNew(talos)): string {
-  // Secrets that were imported with Pulumi name an unsupported version.
+  // An unsupported version, as in secrets that were imported with Pulumi, is replaced with the current one.
   const isKnown = supportedTalos.includes(minorOf(stored)) && minorNumber(stored) <= minorNumber(talos);
   const first = isKnown ? stored : talos;
   return hasDocuments(first) && first !== documentForm ? olderForm : first;

@@ -13,7 +13,7 @@ export const kubeletFilter = "machine.kubelet.nodeIP.validSubnets";
 export const etcdFilter = "cluster.etcd.advertisedSubnets";
 
 /**
- * Returns whether the entries of the stack file leave a node with its addresses.
+ * Returns whether the ranges in the user's patches still select the node's planned addresses.
  * @param subnets of the node
  */
 export function keepsAddresses(

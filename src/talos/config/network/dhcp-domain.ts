@@ -1,6 +1,7 @@
 /**
- * Keeps the domain of a DHCP server from the pods. From 1.14 on, Talos adds it to the search domains, unless their list is
- * set. An empty list only survives in a ResolverConfig, because Talos omits it when it writes the main document.
+ * Prevents pods from getting a DHCP server's domain as a search domain. From 1.14 on, Talos adds it to the search
+ * domains, unless their list is set. An empty list only survives in a ResolverConfig, because Talos omits it when it
+ * writes the main document.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network (resolver_merge.go,
  * operator/internal/dhcpparse/dhcp4.go), pkg/machinery/config/types/network/resolver.go.
  */
@@ -34,7 +35,10 @@ function getsDhcpDomain({ release }: PatchContext["facts"], node: NodePlan, patc
   return !node.isKept && hasDocuments(release.talos) && !hasDomains && canUseDhcp(node, patches);
 }
 
-/** Talos also uses DHCP on each link that is not configured, and only VMs have all their links in the plan. */
+/**
+ * Returns whether a node may use DHCP. Bare metal always counts, because Talos uses DHCP on each link that is not
+ * configured, and Orrery only knows all links of VMs.
+ */
 function canUseDhcp({ metal, settings }: NodePlan, patches: readonly Plain[]): boolean {
   const links = patches
     .flatMap((patch) => listAt(patch, "machine.network.interfaces"))

@@ -27,8 +27,8 @@ export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, bef
       .map(({ family, gateway }) => ({
         network: family === "ipv6" ? "::/0" : "0.0.0.0/0",
         gateway,
-        // Talos also has the route of the cloud-init drive, whose gateway does not change. It cannot add a second IPv4
-        // route with the same metric, which is 1024 by default.
+        // A changed gateway gets a lower metric. Talos keeps the route from the VM's cloud-init drive, and cannot add a
+        // second IPv4 route with the same metric, which is 1024 by default.
         ...(family === "ipv4" && bootGateway && bootGateway !== gateway ? { metric: 512 } : {}),
       })),
     mtu: addresses.mtu,
@@ -54,8 +54,8 @@ export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, bef
 }
 
 /**
- * Also includes links without addresses, because Talos would otherwise use DHCP on them, which adds another default
- * route.
+ * Configures a VM's additional NICs, even those without addresses, because Talos would otherwise use DHCP on them,
+ * which adds another default route.
  */
 function additionalLinks(clusterId: number, { suffix, settings }: NodePlan): NetworkInterface[] {
   return (settings.networkDevices ?? []).map(({ subnets, mtu }, index) => ({
@@ -66,7 +66,10 @@ function additionalLinks(clusterId: number, { suffix, settings }: NodePlan): Net
   }));
 }
 
-/** Talos configures all links that a selector matches, so VLANs and bridges with the same MAC address are excluded. */
+/**
+ * Returns the name or selector of the node's link. Talos configures all links that a selector matches, so VLANs and
+ * bridges with the same MAC address are excluded.
+ */
 function linkOf({ macAddress, metal }: NodePlan): Pick<NetworkInterface, "interface" | "deviceSelector" | "bond"> {
   if (metal?.bond) {
     const { mode, links } = metal.bond;
@@ -103,7 +106,7 @@ export function resolverOf({ facts, config, shared, isFirstForm }: PatchContext)
   const reachable = shared.dns.servers.filter((address) => families.includes(familyOf(address)));
   const { nodeSubnets, globalSubnets } = facts.addresses;
   const hasGlobal = [...globalSubnets, ...nodeSubnets.map(({ cidr }) => cidr)].some(isGlobalIpv6);
-  // Without a global prefix, the Internet is only reachable by IPv6 if the router translates addresses.
+  // Without a global prefix, public IPv6 servers go last, because they are only reachable if the router does NAT.
   const rank = (address: string) => Number(!isFirstForm && !hasGlobal && isGlobalIpv6(address));
   const servers = (reachable.length > 0 ? reachable : shared.dns.servers).toSorted((a, b) => rank(a) - rank(b));
   return {

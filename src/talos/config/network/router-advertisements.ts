@@ -27,7 +27,7 @@ export function advertisementsPatch(
   // With `ownLinks`, the user's links can get their addresses and their default route from advertisements.
   if (node.settings.ownLinks || !ipv6AddressOf(node)) return undefined;
   const patches = stackPatches(config, node).map(({ content }) => content);
-  // Talos' own BGP finds its peers by their advertisements.
+  // Advertisements stay enabled for Talos' built-in BGP, which finds its peers through them.
   if (patches.some(({ kind }) => kind === "BGPInstanceConfig")) return undefined;
   const aliases = patches.flatMap(({ kind, name }) => (kind === "LinkAliasConfig" ? [name] : []));
   const sysctlsOf = (patch: Plain) => settingAt(patch, patch.kind === "SysctlConfig" ? "params" : "machine.sysctls");

@@ -65,7 +65,7 @@ export function manifestProblems(place: string, { cluster }: { cluster?: unknown
   });
   const empty = inline.flatMap((manifest, index) => {
     const contents = String(manifest?.contents ?? "");
-    // The whole manifest can be a secret.
+    // A manifest that is only a `${secret:name}` reference cannot be checked.
     if (isDeletion(manifest) || (contents !== "" && contents.replace(secretReference, "") === "")) return [];
     const isYaml = parseAll(contents, { prettyErrors: false }).every(({ errors }) => errors.length === 0);
     // JSON is valid YAML.

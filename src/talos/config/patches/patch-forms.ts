@@ -1,4 +1,7 @@
-/** The forms that Orrery's own patches have had. A node keeps its form until its configuration changes for another reason. */
+/**
+ * Versions ("forms") of the patches that Orrery generates. Each is a set of flags that reproduces the patches of an
+ * Orrery version. A node keeps its form until its configuration changes for another reason.
+ */
 import type { RecordedForm } from "../../../model/facts.ts";
 import type { PatchForm } from "../types.ts";
 

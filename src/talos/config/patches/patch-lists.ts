@@ -21,7 +21,7 @@ export const exemptionLists: UniqueList = [
 
 /**
  * Lists that must contain an entry only once, and the keys that identify an entry; without keys, its whole value does.
- * Lists whose change reboots a node are not among them, because Talos accepts their double entries.
+ * Lists whose change would reboot a node are left out; Talos accepts duplicates in them.
  */
 const uniqueLists: UniqueList[] = [
   [/^(machine|cluster\.apiServer)\.certSANs$/],
@@ -40,7 +40,7 @@ const uniqueLists: UniqueList[] = [
   [/^(User)?VolumeConfig\/.*\.encryption\.keys$/],
 ];
 
-/** Entry that Talos generates. */
+/** A list entry that Talos generates itself, so that a patch must not add it again. */
 const generated = {
   list: "cluster.apiServer.admissionControl[PodSecurity].configuration.exemptions.namespaces",
   value: "kube-system",

@@ -1,4 +1,6 @@
-/** Problems in patches that can be detected without Talos: misplaced keys and objects, and settings of this program. */
+/**
+ * Problems in patches that can be detected without Talos: misplaced keys and objects, and settings that Orrery manages.
+ */
 
 import { firstProblems } from "../../../config/limits.ts";
 import { joinPath, type Problem, pathOf } from "../../../config/problems.ts";
@@ -44,7 +46,7 @@ export function patchProblems(path: string, patches: readonly PatchEntry[] = [],
   });
 }
 
-/** Checks a document as the older keys with the same meaning. */
+/** Reports settings that Orrery manages. A Talos 1.14 document is first converted to the equivalent v1alpha1 keys. */
 function reservedProblems(place: string, patch: Plain, free: Freedoms): Problem[] {
   if (!kindOf(patch.kind)) return reservedSettingProblems(place, patch, free);
   return reservedSettingProblems(place, foldedPatch(patch).older, free).map((problem) => ({

@@ -40,7 +40,7 @@ export function clusterPatches(context: PatchContext): (node: NodePlan, installe
     });
 }
 
-/** Returns a function for the patches of a node with their places, before {@link mergedPatches}. */
+/** Returns a function for the unmerged patches of a node. Those from the stack file have their paths in it. */
 export function placedClusterPatches(context: PatchContext): (node: NodePlan, installer: string) => PlacedPatch[] {
   const { config, requirements } = context;
   const byTimeServers = new Map<string | undefined, Patch[]>();

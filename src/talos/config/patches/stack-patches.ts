@@ -1,4 +1,4 @@
-/** Patches with their places in the stack file. */
+/** Collects the user's patches for a node, each with its path in the stack file, and reads values from patches. */
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { KeptNode } from "../../../config/kept.ts";
 import { joinPath, pathOf } from "../../../config/problems.ts";
@@ -50,7 +50,10 @@ export function keptEntryOf({ kept }: ClusterConfig, node: string): KeptNode | u
   return kept && Object.hasOwn(kept.nodes, node) ? kept.nodes[node] : undefined;
 }
 
-/** Returns the patches of a node in `kept`. They take the place of Orrery's own, so they count as derived. */
+/**
+ * Returns the patches of an imported node in `kept`. They replace Orrery's own patches, so they are marked `isDerived`,
+ * and {@link isWritten} does not count them as the user's.
+ */
 export function keptPatches(config: ClusterConfig, node: string): (PlacedPatch & { path: string })[] {
   const path = joinPath("kept.nodes", pathOf([node, "patches"]));
   return placedPatches(path, keptEntryOf(config, node)?.patches).map((patch) => ({ ...patch, isDerived: true }));
@@ -85,7 +88,7 @@ export function settingAt(content: unknown, path: string | readonly PropertyKey[
   return value;
 }
 
-/** Each patch of each node is searched for the same few hundred paths. */
+/** Cache of split paths, because each patch of each node is searched for the same few hundred paths. */
 const splitPaths = new Map<string, readonly string[]>();
 
 function keysOf(path: string): readonly string[] {
