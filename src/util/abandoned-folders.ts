@@ -18,7 +18,8 @@ function processScope(): string {
   try {
     return `${hostname()} ${readlinkSync("/proc/self/ns/pid")}`;
   } catch {
-    // macOS has no containers, and changes its host name with the network.
+    // Without /proc, as on macOS, only the platform is used: macOS has no containers, and its host name changes with
+    // the network.
     return process.platform;
   }
 }

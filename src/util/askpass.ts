@@ -11,7 +11,10 @@ import { withPrivateFolder } from "./private-folder.ts";
  */
 export type Ask = (question: string, isSecret: boolean, ended: AbortSignal) => Promise<string>;
 
-/** With `SSH_ASKPASS_PROMPT=none`, OpenSSH only shows a notice, and expects no answer. */
+/**
+ * The askpass script. It sends the question to this process through a socket, and prints the answer. It exits early
+ * with `SSH_ASKPASS_PROMPT=none`, with which OpenSSH only shows a notice.
+ */
 const program = `#!/bin/sh
 [ "$SSH_ASKPASS_PROMPT" = none ] && exit
 NODE_OPTIONS= exec "$ORRERY_NODE_PROGRAM" -e '

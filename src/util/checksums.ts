@@ -21,12 +21,15 @@ export function readChecksums(folder: string): Map<string, string> {
   return new Map([...text.matchAll(/^([0-9a-f]{64}) [ *](.+)$/gm)].map(([, sum = "", name = ""]) => [name, sum]));
 }
 
-/** Prefix of container images in the checksums, as in other tools. Older records of installers have none. */
+/**
+ * Prefix of container images in the checksums, as in other tools. Installer entries from older Orrery versions have no
+ * prefix.
+ */
 export const imagePrefix = "docker://";
 
 /**
- * Returns the installers that downstream clusters use with a digest. Those with older records keep their references,
- * because another one would replace the machines.
+ * Returns the installer images that downstream clusters pin by digest. Entries without the prefix stay unpinned,
+ * because a changed image reference would replace the machines.
  */
 export function pinnedImages(folder: string): string[] {
   return [...readChecksums(folder)].flatMap(([name, sum]) =>

@@ -48,7 +48,7 @@ export function gitInClone(folder: string, args: string[], options: RunOptions =
   const place = [`--git-dir=${resolve(folder, ".git")}`, `--work-tree=${resolve(folder)}`];
   // Links become plain files, so that no write leaves the clone.
   const settings = [...configOptions("core.symlinks=false"), ...ownRepositoryOptions];
-  // Callers read the messages.
+  // Git's messages must be in English, because callers parse them.
   const env = { ...ownRepositoryEnvironment(), LANGUAGE: "en", GIT_TERMINAL_PROMPT: "0", ...options.env };
   return run("git", [...place, ...settings, ...args], {
     ...options,

@@ -27,7 +27,8 @@ export async function allPages<T>(
     items.push(...page.items);
     const next = /<([^>]*)>[^<]*\brel="?next\b/.exec(answer.headers.get("link") ?? "")?.[1] ?? page.next;
     if (next === undefined) return items;
-    // A registry behind a mirror can name another host, which must not get the token.
+    // The next page is requested from the first host, because a link can name another host, which must not get the
+    // token.
     const { pathname, search } = new URL(next, url);
     url = `${new URL(first).origin}${pathname}${search}`;
   }

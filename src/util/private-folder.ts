@@ -52,13 +52,14 @@ export function withTemporaryFolder<T>(work: (variables: { TMPDIR: string }) => 
 }
 
 /**
- * A signal ends the process, unless a separate listener handles it. Inquirer and other libraries listen through
- * `signal-exit`, which would wait for a plain listener here to decide.
+ * Deletes the private folders when the process exits or a signal ends it. It listens through `signal-exit`, like
+ * Inquirer and other libraries, because a plain signal listener would keep `signal-exit` from ending the process.
  * @returns the function that stops watching
  */
 function watch(): () => void {
   const stop = onExit(removeAll);
-  // Pulumi's SDK has an older `signal-exit`, which removes the patch that tells this one about an exit.
+  // `exit` needs its own listener, because the older `signal-exit` in Pulumi's SDK removes the hook that ours relies
+  // on.
   process.on("exit", removeAll);
   return () => {
     stop();

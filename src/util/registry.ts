@@ -49,7 +49,8 @@ export function listTags(repository: string, route: Route): Promise<string[]> {
   let previous: string | undefined;
   return allPages(first, registryClient({}, route), (json) => {
     const items = z.object({ tags: z.array(z.string()).nullable() }).parse(json).tags ?? [];
-    // The link after a full page is optional. Distribution 2 ignores both parameters, and repeats its list.
+    // A registry can omit the `Link` header, so a full page is followed with `last`. Distribution 2 ignores `n` and
+    // `last`, and repeats its list, so a repeated last tag ends the listing.
     const hasMore = items.length === pageSize && items.at(-1) !== previous;
     previous = items.at(-1);
     return { items, next: hasMore ? `${first}&last=${previous}` : undefined };
@@ -57,8 +58,9 @@ export function listTags(repository: string, route: Route): Promise<string[]> {
 }
 
 /**
- * Most registries require a token even for public content, and name the server that issues it. The client keeps its token
- * until the registry rejects it. Source: distribution.github.io/distribution/spec/auth/token.
+ * Returns a function for GET requests that fetches an anonymous token when the registry asks for one. Most registries
+ * require a token even for public content, and name the server that issues it. The client keeps its token until the
+ * registry rejects it. Source: distribution.github.io/distribution/spec/auth/token.
  */
 function registryClient(headers: Record<string, string>, route?: Route): (url: string) => Promise<Answer> {
   let sent = headers;

@@ -67,7 +67,7 @@ function entryInProc(pid: string): Entry[] {
   return [{ pid: Number(pid), parent: Number(parent), lineOf }];
 }
 
-/** A process can end at any time, or belong to another user. */
+/** Returns undefined if a read fails, because a process can end at any time, or belong to another user. */
 function unlessHidden<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -57,7 +57,8 @@ const versionsOnPath = new Map<string | undefined, string | undefined>();
 export function suitableTalosctl(talos: string): string | undefined {
   const program = talosctlPath(talos);
   if (program !== "talosctl") return program;
-  // The lab can be served by this process, which cannot answer while it waits.
+  // In the lab, the `talosctl` on the PATH is not tried: it can call this process, which cannot answer during
+  // `spawnSync`.
   if (process.env.ORRERY_LAB !== undefined) return undefined;
   const { PATH } = process.env;
   if (versionsOnPath.get(PATH) === undefined) {

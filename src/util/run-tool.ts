@@ -133,12 +133,12 @@ function runNow(program: string, args: string[], options: RunOptions): Promise<T
   const env = options.env ?? toolEnvironment();
   const signal = options.signal ?? signals.getStore();
   return new Promise((resolve, reject) => {
-    // Ctrl-C in a terminal must not interrupt a drain or an upgrade. In a program that Pulumi starts, the tools stay in
-    // its process group, which Pulumi terminates.
+    // In a terminal, tools are detached, because Ctrl-C must not interrupt a drain or an upgrade. In a program that
+    // Pulumi starts, the tools stay in its process group, which Pulumi terminates.
     const detached = options.isDetached ?? (process.stdin.isTTY || process.stderr.isTTY);
     const child = spawn(program, args, { detached, cwd: options.cwd, env, signal, stdio: ["ignore", "pipe", "pipe"] });
     const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-    // Children keep the pipes open, and with them this process.
+    // The program's children are terminated too, because they would keep the pipes open, and this process alive.
     child.on("exit", () => {
       if (options.endsChildren && child.killed && child.pid) terminateGroup(child.pid);
     });

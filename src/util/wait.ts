@@ -9,7 +9,10 @@ const usualInterval = 5;
 /** Longest poll interval in seconds during a rollout, where the delays of all nodes add up. */
 const closeInterval = 2;
 
-/** Returns the fixed time between two polls, which the lab sets for its virtual time. */
+/**
+ * Returns the fixed time between two polls, which the simulated lab sets because its time is virtual; undefined
+ * otherwise.
+ */
 function fixedIntervalMs(): number | undefined {
   const value = Number(process.env.ORRERY_POLL_INTERVAL_MS);
   return Number.isFinite(value) && value > 0 ? value : undefined;
@@ -28,7 +31,7 @@ export function pollClock(): () => number {
   return () => (fixedIntervalMs() === undefined ? (pauses.nowMs() - startedMs) / 1000 : usualInterval * ++polls);
 }
 
-/** An unmet condition. Errors show its text, and progress shows the other forms if it has them. */
+/** An unmet condition. Errors show its text, and progress lines show its `phase` or `summary` if it has one. */
 export type Unmet =
   | string
   | {
@@ -58,7 +61,7 @@ export function describeUnmet(unmet: Unmet): string {
  * @param pollSeconds duration of a poll that waits itself
  * @param longestPause seconds between the later polls
  * @returns the conditions that were unmet at the last poll; empty if all are met
- * @throws Error if the engine of the run has ended
+ * @throws Error if the run was stopped, as when Pulumi has exited
  */
 export async function waitUntil(
   poll: () => Promise<Unmet[]>,

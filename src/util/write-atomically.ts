@@ -7,17 +7,20 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 let release: NodeJS.Immediate | undefined;
 
 /**
- * Writes a file so that other processes see all of its new content, or none of it. A symbolic link stays one.
- * @param mode applies from the first byte, regardless of the umask. @default that of the existing file, or the usual one
+ * Writes a file so that other processes see all of its new content, or none of it. A symbolic link is followed, not
+ * replaced.
+ * @param mode applies from the first byte, regardless of the umask. @default that of the existing file, or the usual
+ * one
  * @param fsync can be false for a file that does not have to survive a power failure
  */
 export function writeAtomically(path: string, content: Buffer | string, mode?: number, { fsync = true } = {}): void {
   // Loaded on demand, because `--help` imports this file too.
   const writeFileAtomic: typeof import("write-file-atomic") = createRequire(import.meta.url)("write-file-atomic");
   mkdirSync(dirname(path), { recursive: true });
-  // The library ignores a short write, so a full disk would replace the file with a part of the content.
+  // This callback writes the content itself. The library ignores a short write, so on a full disk it would replace the
+  // file with a part of the content.
   const tmpfileCreated = (temporary: string): void => {
-    // It has the mode of the file, which can be read-only. The library sets that again.
+    // The temporary file has the target's mode, which can be read-only. The library restores that mode afterwards.
     const created = statSync(temporary).mode;
     if (!(created & ownerWrites)) chmodSync(temporary, created | ownerWrites);
     writeFileSync(temporary, content);
@@ -27,8 +30,9 @@ export function writeAtomically(path: string, content: Buffer | string, mode?: n
 }
 
 /**
- * The library only listens for signals during a write, and Node.js drops a signal whose listeners are gone before the
- * event loop delivers it. These listeners stay until then, and end the process unless another one has been added.
+ * Keeps a signal that arrives during a write from being lost. The library only listens for signals during a write, and
+ * Node.js drops a signal whose listeners are gone before the event loop delivers it. These listeners stay until then,
+ * and end the process unless another one has been added.
  */
 function holdSignals(): void {
   const held = signals.filter((signal) => process.listenerCount(signal) === 0);
