@@ -1,4 +1,8 @@
-/** Defines what an add-on declares (`Addon`), and what planning makes of it for one cluster (`AddonPlan`). */
+/**
+ * Defines what an add-on declares (`Addon`), and what planning makes of it for one cluster (`AddonPlan`). Add-ons
+ * depend on each other through capabilities: names such as `cni` that one provides and others need. A delivery is the
+ * tool that installs a chart: Pulumi (`direct`), Argo CD, Flux or Sveltos.
+ */
 import { z } from "zod";
 import type { Defaults } from "../config/defaults.ts";
 import type { Problem } from "../config/problems.ts";
@@ -40,7 +44,8 @@ export interface Workload {
 /** A capability that must exist before an add-on is applied. */
 export interface Need {
   /**
-   * `cni`, `crd:gateway.networking.k8s.io`, ...; with a name if a setting refers to an object: `cluster-issuer:acme`.
+   * Name of the capability, such as `cni` or `crd:gateway.networking.k8s.io`. If a setting refers to an object, it ends
+   * with that object's name: `cluster-issuer:acme`.
    */
   capability: string;
   /** Alternative to enabling an add-on that provides it: `or set addons.cilium.settings.gatewayApi to false`. */
@@ -74,7 +79,7 @@ export interface ProvidedClass {
   legacyName?: string;
 }
 
-/** Facts about the whole platform, for add-ons that configure all of it. */
+/** Facts about all add-ons of a cluster (its platform), for an add-on whose objects depend on the others. */
 export interface Platform {
   /** Settings of the enabled add-ons, by name. */
   settings: Readonly<Record<string, unknown>>;
@@ -87,7 +92,7 @@ export interface Platform {
 /** Minor versions of Kubernetes, such as `1.35`. */
 export interface KubernetesRange {
   from: string;
-  /** @default the project names no newest version */
+  /** @default the chart's upstream project names no newest version */
   to?: string;
 }
 
@@ -114,8 +119,8 @@ export interface BreakingVersions {
    */
   preventedBy?: string;
   /**
-   * The first version of Orrery's defaults that prevents the failure. Hints then recommend those defaults instead of a
-   * chart version.
+   * The first of Orrery's defaults (its numbered sets of chart and image versions) that prevents the failure. Hints
+   * then recommend those defaults instead of a chart version.
    * @default none
    */
   preventedSince?: Defaults;
@@ -125,7 +130,10 @@ export interface BreakingVersions {
 interface DataFolder {
   /** Path of the chart value. */
   value: readonly string[];
-  /** Setting for it, below `addons.<name>.settings`. @default none: the folder is small, and needs no disk of its own */
+  /**
+   * Setting that chooses the folder, below `addons.<name>.settings`.
+   * @default none: the folder is small, and needs no disk of its own
+   */
   setting?: string;
   /** Returns whether a node in `runsOn` stores data there. @default all do */
   isUsedOn?: (node: NodePlan, values: Values) => boolean;
@@ -154,11 +162,12 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   /** References for the facts in the entry, with versions. */
   sources: readonly string[];
   /**
-   * The version is exact, and stack files can name another one. It can depend on the release, see `chartVersionFor`.
+   * The Helm chart, with an exact version that stack files can override. The version can depend on the release (the
+   * cluster's versions of Talos, Kubernetes and Cilium), see `chartVersionFor`.
    * @default no chart: the entry only has objects and machine requirements
    */
   chart?: Omit<Chart, "version"> & { version: string | ((facts: ClusterFacts) => string) };
-  /** Returns whether the entry is tested with a version of its chart. @default only with the one in `chart` */
+  /** Returns whether the entry is tested with a version of its chart. @default only with the version in `chart` */
   isTested?: (version: string) => boolean;
   /**
    * Supported Kubernetes versions by range of versions of the chart: `{ "1.19": { from: "1.30", to: "1.35" } }`. The preview
@@ -170,32 +179,41 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
    * warning. @default none
    */
   breakingVersions?: readonly BreakingVersions[];
-  /** `up` and `render` refuse larger steps. @default every step is allowed */
+  /** `up` and `render` refuse larger version changes than these. @default every step is allowed */
   upgradePath?: UpgradePath;
   /** Returns a warning about a step from the deployed version of the chart. @default none */
   stepWarning?: (from: string, to: string) => string | undefined;
-  /** Add-on whose version and upgrade path this one has. A stack file can name the version for either. @default none */
+  /**
+   * Another add-on whose chart version and upgrade path this add-on shares. A stack file can name the version for
+   * either.
+   * @default none
+   */
   sameVersionAs?: string;
   /** Top-level values of the chart; other values are refused. @default the list that `npm run charts -- --write` has written */
   valueKeys?: readonly string[];
-  /** Omit `podSecurity` for namespaces that Kubernetes or another add-on creates. */
+  /** The add-on's namespace. Omit `podSecurity` if Kubernetes or another add-on creates it. */
   namespace: { name: string; podSecurity?: PodSecurity };
   /**
-   * True if the stack file can choose the namespace. Objects, Secrets and names such as `x.<namespace>.svc` move with it; in
-   * chart values only those names and the `metadata` of objects. @default false
+   * True if the stack file can choose the namespace. Objects, Secrets and names such as `x.<namespace>.svc` move with
+   * it; in chart values, only such names and the namespace below `metadata` change.
+   * @default false
    */
   movable?: true;
-  /** Why it is not `movable`: "its objects have no namespace". @default its chart or other add-ons expect it there */
+  /**
+   * Why the add-on is not `movable`: "its objects have no namespace".
+   * @default its chart or other add-ons expect it there
+   */
   namespaceReason?: string;
   /**
-   * Describes what the add-on changes outside the cluster with these values. A recovery rehearsal refuses such changes.
+   * Describes what the add-on changes outside the cluster with these values. A rehearsal of a recovery refuses such
+   * changes.
    * @default nothing
    */
   actsOutside?: (values: Values) => string | undefined;
   /**
    * Returns what the add-on owns outside the cluster, such as DNS records, so that conflicts between the site's
-   * clusters are found. `overrides` has the values of the stack file. @default nothing, or only things that have the
-   * cluster's name
+   * clusters are found. `overrides` has the values of the stack file.
+   * @default nothing, or only things that are named after the cluster
    */
   owns?: (facts: ClaimFacts, settings: z.output<Settings>, overrides: Values) => OutsideClaim[];
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
@@ -211,8 +229,10 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
     planned?: Pick<AddonTemplate, "values" | "objects">,
   ) => string[];
   /**
-   * Like `check`, but for settings that a deployed cluster can already have. Such a cluster can accept the risk instead
-   * of changing them. Orrery recognizes it by finding the problem's `value` in its chart values. @default none
+   * Like `check`, but for invalid settings that a deployed cluster may already use. The stack file of such a cluster
+   * can accept the risk instead of changing them. Orrery recognizes such a cluster by finding the problem's `value` in
+   * its chart values.
+   * @default none
    */
   hazards?: (facts: ClusterFacts, settings: z.output<Settings>) => Problem[];
   /** Schema of `addons.<name>.settings` in the stack file. */
@@ -257,18 +277,30 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   classes?: (values: Values) => ProvidedClass[];
   /** True for add-ons that work without the network; all others need it. @default false */
   beforeNetwork?: boolean;
-  /** Like `after`, but ignores the providers that wait for this add-on. @default none */
+  /** Like `after`, but skips a providing add-on that itself waits for this add-on. @default none */
   afterIfPossible?: readonly string[];
   /**
-   * Returns true if these values of the stack file keep the release from becoming ready until the cluster has DNS. The
-   * add-on that provides DNS is then installed at the same time, not afterwards. @default false
+   * Returns true if these values of the stack file keep the Helm release from becoming ready until the cluster has DNS.
+   * The add-on that provides DNS is then installed at the same time, not afterwards.
+   * @default false
    */
   waitsForDns?: (values: Values) => boolean;
-  /** Other capabilities that it needs. `values` are those of the stack file. @default none */
+  /**
+   * Returns the capabilities that the add-on needs besides the network. `values` has the chart values of the stack
+   * file.
+   * @default none
+   */
   needs?: (facts: ClusterFacts, settings: z.output<Settings>, values?: Values) => Need[];
-  /** Nodes on which it uses its folders. Only their user volumes must be ready for it. @default all */
+  /**
+   * Returns the nodes on which the add-on uses host folders. Only these nodes need their Talos user volumes to be ready
+   * for it.
+   * @default all
+   */
   runsOn?: (facts: ClusterFacts, values: Values) => NodePlan[];
-  /** Compared with the nodes' disks before the first installation. @default only the kubelet's mounts in `machine` are */
+  /**
+   * The add-on's data folder, which is checked against the nodes' disks before the first installation.
+   * @default only the kubelet's mounts in `machine` are checked
+   */
   dataFolder?: DataFolder;
   /** Capabilities to wait for if an enabled add-on provides them. @default the cluster's DNS */
   after?: readonly string[];
@@ -284,10 +316,14 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   volumeDrivers?: readonly string[];
   /**
    * Returns the reclaim policies in chart values, by storage class. A change to `Retain` also applies to the existing
-   * volumes of `volumeDrivers`. @default those of all values with `name` and `reclaimPolicy`
+   * volumes of `volumeDrivers`.
+   * @default read from every map in the values that has `name` and `reclaimPolicy`
    */
   reclaimPolicies?: (values: Values) => Record<string, unknown>;
-  /** For replicated storage: returns what these values require of the nodes. @default nothing */
+  /**
+   * For replicated storage: returns the replica counts and tolerations that decide which nodes it needs.
+   * @default nothing
+   */
   layout?: (values: Values) => StorageLayout;
   /**
    * True if the values list Ceph pools like Rook's cluster chart. A pool that has volumes cannot be removed.
@@ -317,9 +353,16 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   dataTypes?: readonly string[];
   /** Workloads that the chart creates with these values. @default a Deployment with the name of the add-on */
   workloads?: (values: Values) => Workload[];
-  /** The object that shows whether another tool has installed the software, if its workloads do not. @default none */
+  /**
+   * The object that shows whether another tool has installed the software, if its workloads do not show that.
+   * @default none
+   */
   mainObject?: KubernetesObject;
-  /** For a chart that is ready long before its operator has started the software. @default nothing to wait for */
+  /**
+   * A check that `up` waits for after the installation, for a chart that is ready long before its operator has started
+   * the software.
+   * @default nothing to wait for
+   */
   start?: StartCheck;
   /**
    * Checks for settings that the running software has accepted, but not applied. `up`, `status`, `drift` and the report
@@ -330,7 +373,10 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   requests?: (facts: ClusterFacts, values: Values) => PodRequests[];
   /** Secrets that the add-on reads and its chart does not create. @default none */
   secrets?: (facts: ClusterFacts, settings: z.output<Settings>) => ExpectedSecret[];
-  /** @default none */
+  /**
+   * Returns the patches that the add-on needs in the nodes' Talos machine configuration.
+   * @default none
+   */
   machine?: (facts: ClusterFacts, settings: z.output<Settings>) => MachineRequirement[];
   /** Sets of cluster labels. The add-on is enabled if all labels of one set match. @default its name with the value `true` */
   selectedBy?: readonly Readonly<Record<string, string>>[];
@@ -339,7 +385,7 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   /** Reason why only Pulumi can apply the add-on. @default every delivery works */
   directOnly?: string;
   /**
-   * Returns why Argo CD, Flux and Sveltos cannot install the add-on with this release; undefined if they can.
+   * Returns why Argo CD, Flux and Sveltos cannot install the add-on with the cluster's versions; undefined if they can.
    * @default they always can
    */
   undeliverable?: (facts: ClusterFacts) => string | undefined;
@@ -354,10 +400,16 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   timeoutSeconds?: number;
 }
 
-/** An add-on for all clusters with certain labels. Values that differ between the clusters are placeholders. */
+/**
+ * An add-on as Sveltos delivers it to all clusters with certain labels. Values that differ between the clusters are
+ * placeholders.
+ */
 export interface AddonTemplate {
   selector: Record<string, string>;
-  /** True if the cluster has downstream clusters, which get their add-ons from other profiles. @default false */
+  /**
+   * True if the cluster has downstream clusters, which get their add-ons from other Sveltos ClusterProfiles.
+   * @default false
+   */
   skipsDownstream?: true;
   /**
    * True for a custom add-on of a downstream cluster, which is selected by the cluster's name instead of labels.
@@ -386,7 +438,10 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   template?: AddonTemplate;
   /** True if Git alone manages the add-on: Pulumi manages only its namespace and Secrets. @default false */
   fromGit?: true;
-  /** True if Git must apply it before the user's objects, because it restores their data. @default false */
+  /**
+   * True if Argo CD or Flux must apply the add-on before the user's objects in Git, because it restores their data.
+   * @default false
+   */
   beforeApplications?: true;
   secrets: ExpectedSecret[];
   /** Names of the add-ons that must be applied first, sorted, without indirect dependencies. */
@@ -396,7 +451,7 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   workloads: Workload[];
   /** @default none */
   warnings?: string[];
-  /** Risks that the deployed add-on keeps until the stack file fixes or accepts them. @default none */
+  /** Risks of the deployed add-on that the user must fix or accept in the stack file. @default none */
   decisions?: Decision[];
   /** True if backups of databases depend on the Barman that is built into CloudNativePG. @default false */
   usesBuiltInBarman?: true;
@@ -405,7 +460,7 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
    * @default none
    */
   keptWarnings?: string[];
-  /** With paths below `orrery:cluster`. @default none */
+  /** The results of `Addon.hazards`, with paths below `orrery:cluster`. @default none */
   hazards?: Problem[];
   /** Whether dependent add-ons wait until it is ready. */
   awaited: boolean;
@@ -438,10 +493,16 @@ export const keptAnnotations = {
 
 export type Versioned = Pick<Addon, "name" | "chart">;
 
-/** A function that selects a chart version. It exposes its rule, because released defaults store that rule. */
+/**
+ * A function that selects a chart version. It exposes its rule, so that the rule can be frozen when a numbered set of
+ * default versions is published.
+ */
 type VersionByRule = ((facts: ClusterFacts) => string) & { rule: VersionRule };
 
-/** Selects a chart version. The keys are the first minor versions that each supports, in ascending order. */
+/**
+ * Returns a function that selects a chart version by the cluster's Kubernetes or Cilium. Each key of `versions` is the
+ * first minor version of that part which gets the chart version, in ascending order.
+ */
 export function chartVersionFor(
   part: "kubernetes" | "cilium",
   versions: Readonly<Record<string, string>>,
@@ -449,7 +510,10 @@ export function chartVersionFor(
   return chartVersionBy({ [part]: versions });
 }
 
-/** Like `chartVersionFor`, for a rule with several inputs. @param gatewayApiOf only for a rule with that input */
+/**
+ * Like `chartVersionFor`, for a rule with several inputs.
+ * @param gatewayApiOf returns the cluster's Gateway API version, if the rule depends on it
+ */
 export function chartVersionBy(rule: VersionRule, gatewayApiOf?: (facts: ClusterFacts) => string): VersionByRule {
   const select = (facts: ClusterFacts): string =>
     applyRule(rule, (input) => {

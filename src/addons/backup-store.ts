@@ -1,4 +1,4 @@
-/** The names of the add-on talos-backup and of its secret, which the core also needs. */
+/** The names of the add-on talos-backup and of its secret, for code outside of that add-on. */
 
 export { exampleKey } from "../config/backup.ts";
 

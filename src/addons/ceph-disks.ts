@@ -41,7 +41,8 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
     view.list<WorkloadObject>("deployments", { namespace, selector: "app=rook-ceph-osd" }),
   ]);
   const { storage, cleanupPolicy } = cluster?.spec ?? {};
-  // Orrery's settings never use these three selectors. If one is set, it comes from the user's chart values.
+  // Orrery's settings never use these three selectors. If one is set, the user's chart values select the disks, and the
+  // check is skipped.
   const isOwn = storage && !storage.useAllDevices && !storage.deviceFilter && !storage.storageClassDeviceSets;
   if (!cluster || !isOwn || cleanupPolicy?.confirmation) return [];
   const isSearching = cluster.status?.phase === "Progressing";
@@ -58,7 +59,7 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
     const host = labels?.[hostname] ?? name;
     const count = osds.filter(({ spec }) => spec.template.spec.nodeSelector?.[hostname] === host).length;
     const selection = selectionFor(cluster, host);
-    // Rook creates no OSD on a cordoned node, which is how users stop Rook from reusing a purged disk.
+    // Skip a cordoned node: Rook creates no OSD there, which is how users stop Rook from reusing a purged disk.
     if (node.spec?.unschedulable || (count === 0 && !(selection && acceptsOsds(cluster, node)))) return [];
     const all = await view.disks(name);
     const selected = all.filter((disk) => selection && isSelected(selection, disk));
@@ -112,7 +113,8 @@ function missingOsds(
   const total = empty + raw + logical;
   const reason = `Ceph has ${count || "no"} ${count > 1 ? "OSDs" : "OSD"} for ${total} selected ${total > 1 ? "disks" : "disk"}`;
   if (empty > 0 && count < empty + raw + logical * perDisk) return [{ kind: "unused-disk", reason, next: search }];
-  // Next to an OSD, a physical volume can also be its metadata device.
+  // Next to an OSD, an LVM physical volume can be that OSD's metadata device, so it only counts as a skipped disk on a
+  // node without OSDs.
   if (count < raw || (count === 0 && logical > 0)) {
     const skipped = `${reason}, and Rook skips disks that have data of another Ceph cluster or of LVM`;
     return [{ kind: "unused-disk", reason: skipped, next: inspect }];
@@ -153,7 +155,8 @@ function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: 
   const kept = plain.filter((disk) => selected.includes(disk));
   const logical = isEncrypted || perDisk > 1 ? all.filter((disk) => isLocal(disk) && hasFormat(disk, "lvm2-pv")) : [];
   const dropped = [...plain, ...logical].filter((disk) => !selected.includes(disk));
-  // A purged OSD leaves its label on the disk.
+  // A purged OSD leaves its label on the disk, so a deselected disk is only reported if the node has more OSDs than its
+  // selected disks explain.
   const hasSurplus = !byName && count > kept.length + (selected.length - kept.length) * perDisk;
   // Talos can still list the deselected disk as empty, in which case only the number of OSDs reveals it.
   const hasEmpty = all.some((disk) => isLocal(disk) && disk.contents?.length === 0 && !selected.includes(disk));
@@ -174,7 +177,10 @@ function hasFormat({ volumes }: SeenDisk, wanted: string): boolean {
   return volumes.some(({ format }) => format === wanted);
 }
 
-/** Talos also lists mapped volumes, loop devices and logical volumes, which no filter selects. */
+/**
+ * Returns whether Ceph could use a disk. Talos also lists its system disk, mapped volumes, loop devices and logical
+ * volumes, which are left out.
+ */
 function isLocal({ readonly, cdrom, hasTalos, dev_path }: SeenDisk): boolean {
   return !readonly && !cdrom && !hasTalos && !/^\/dev\/(rbd|nbd|loop|dm-)/.test(dev_path);
 }

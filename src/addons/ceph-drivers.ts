@@ -15,7 +15,7 @@ type Plugin = "ctrlplugin" | "nodeplugin";
 /** Range of the versions of Rook's chart that create no drivers. */
 export const withoutDrivers = ">=1.20";
 
-/** Only a cluster whose drivers Orrery creates has this role. */
+/** Name of the ClusterRole of the drivers' controllers. It only exists in a cluster whose drivers Orrery creates. */
 export const controllersRole = "rook-ceph-csi-controllers";
 
 /** The values below `csi` that {@link driverObjects} reads. They have the names of Rook 1.19. */
@@ -50,7 +50,7 @@ export function driverObjects(csi: Values): KubernetesObject[] {
     spec: {
       imageSet: { name: "rook-csi-operator-image-set-configmap" },
       fsGroupPolicy: "File",
-      // A mount through FUSE would end with the plugin's pod.
+      // Use the kernel's client, because a FUSE mount would end with the plugin's pod.
       cephFsClientType: "kernel",
       nodePlugin: {
         serviceAccountName: accountOf(type, "nodeplugin"),
@@ -86,8 +86,8 @@ function accountOf(type: string, plugin: Plugin): string {
 }
 
 /**
- * Returns the drivers' service accounts and RBAC roles. They must exist before the upgrade of the chart deletes those
- * of Rook 1.19.
+ * Returns the drivers' service accounts and RBAC roles. They must exist before the upgrade of the chart deletes the
+ * accounts and roles of Rook 1.19.
  */
 export function driverAccounts(csi: Values): KubernetesObject[] {
   const types = [...Object.keys(switches), ...optionalTypes(csi)];

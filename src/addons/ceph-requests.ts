@@ -56,7 +56,10 @@ export function daemonRequests(facts: ClusterFacts, values: Values): PodRequests
   ];
 }
 
-/** Returns the node of each OSD. A filter counts as one disk on each node that can have one. */
+/**
+ * Returns the node of each OSD. The disks that a device filter matches are unknown, so it counts as one OSD on each
+ * node that can have a data disk.
+ */
 export function osdNodes(facts: ClusterFacts, values: Values): NodePlan[] {
   const named = listAt<{ name: string; devices?: unknown[] }>(values, "cephClusterSpec.storage.nodes");
   if (named.length === 0) return facts.nodes.filter((node) => acceptsPods(facts, node) && node.vm?.disks.length !== 1);

@@ -36,7 +36,7 @@ export async function prometheusClaimCheck(view: ClusterView, { namespace }: Add
       (set.spec?.volumeClaimTemplates ?? []).map(({ metadata, spec }) => {
         const prefix = `${metadata.name}-${set.metadata.name}`;
         const step = "replace the PVC, which loses its metrics or silences";
-        // Only the size of Prometheus' volumes is a setting.
+        // Only the size of Prometheus' volumes is a setting, so the size of other volumes is not compared.
         const size = set.metadata.name.startsWith("prometheus-") ? spec?.resources?.requests?.storage : undefined;
         return outdatedClaims(view, namespace, prefix, { storageClass: spec?.storageClassName, size }, step, false);
       }),

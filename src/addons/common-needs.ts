@@ -1,4 +1,4 @@
-/** Requirements that follow from names and folders in the settings of several add-ons. */
+/** Helpers that turn the issuers, storage classes and folders in an add-on's settings into its needs and problems. */
 import { z } from "zod";
 import { type Problem, problemIf } from "../config/problems.ts";
 import type { MachineRequirement, Need } from "./addon.ts";
@@ -12,13 +12,16 @@ export function issuerNeed(name: string, namedBy: string): Need {
   return { capability, namedBy, ...(setting ? { otherwise: `or set addons.cert-manager.settings.${setting}` } : {}) };
 }
 
-/** @param alternative to such addresses: `set addons.powerdns.settings.loadBalancer to false` */
+/**
+ * Requires load-balancer addresses.
+ * @param alternative a way to do without them, for the hint: `set addons.powerdns.settings.loadBalancer to false`
+ */
 export function addressNeed(alternative?: string): Need {
   const addresses = "give the cluster network.loadBalancerRanges";
   return { capability: "load-balancer", otherwise: alternative ? `${addresses}, or ${alternative}` : addresses };
 }
 
-/** Reports a missing host name whose default contains the cluster's domain. */
+/** Reports a host name that must be set, because its default needs the cluster's domain and the cluster has none. */
 export function missingHost(path: string): Problem {
   return { path, message: "is needed, because the cluster has no domain" };
 }
@@ -42,7 +45,10 @@ export function storageClass(name: string, isDefault: boolean): string[] {
   return ["storage-class", `storage-class:${name}`, ...(isDefault ? ["default-storage-class"] : [])];
 }
 
-/** @param path of the list of classes, below the settings of the add-on */
+/**
+ * Reports storage classes with a repeated name, and a second default class.
+ * @param path of the list of classes, below the settings of the add-on
+ */
 export function classProblems(path: string, classes: readonly { name: string; default: boolean }[]): Problem[] {
   return classes.flatMap((one, index): Problem[] => {
     const at = `${path}[${index}]`;

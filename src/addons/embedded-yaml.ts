@@ -7,7 +7,8 @@ export function embeddedYaml(value: unknown): string {
   visit(document, {
     Seq: (_, list) => void Object.assign(list, { flow: true }),
     Scalar(_, scalar) {
-      // Deployed settings quote these strings, so dropping the quotes would cause a diff.
+      // Quote strings that begin like a number. Deployed settings have these quotes, so dropping them would cause a
+      // diff.
       if (typeof scalar.value === "string" && /^[-+.\d]/.test(scalar.value)) scalar.type = "QUOTE_DOUBLE";
     },
   });

@@ -8,8 +8,8 @@ import { gatewayApiNeed } from "./routes.ts";
 import { chartVersionOf } from "./versions/chart-version.ts";
 
 /**
- * Common parts of the external-dns add-ons. Each provider is a separate add-on and release, so several can run at the
- * same time with their own domains and secrets.
+ * Common parts of the external-dns add-ons. Each DNS provider is a separate add-on and release, so several can run at
+ * the same time with their own domains and secrets.
  */
 
 const sourceKinds = ["service", "ingress", "gateway-httproute", "gateway-grpcroute", "crd"] as const;
@@ -88,9 +88,10 @@ export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }
 }
 
 /**
- * Returns the records that an instance treats as its own. With the policy `sync`, it deletes those that its cluster does
- * not have: all with its owner in their TXT record, or simply all if it has no registry. Another owner would strand the
- * records of a running instance, because it never updates those of the previous one.
+ * Returns the DNS records that an external-dns instance treats as its own, so that conflicts between clusters are
+ * found. With the policy `sync`, it deletes the records that its cluster does not have: all with its owner ID in their
+ * TXT record, or simply all if it has no registry. Only a new instance is advised to change its owner ID, because a
+ * running one would never again update the records of its previous ID.
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`), plan/policy.go,
  * registry/txt/registry.go, endpoint/domain_filter.go (`matchFilter`: no filter matches everything).
  * @param overrides chart values that replace those from the settings
@@ -174,7 +175,7 @@ export function externalDnsEntry(name: string, { configKey, description, key }: 
       sources.some((source) => source.startsWith("gateway-"))
         ? [gatewayApiNeed(`or remove the gateway sources from addons.${name}.settings.sources`)]
         : [],
-    // The PowerDNS of the catalogue belongs to the cluster.
+    // The PowerDNS of the catalogue runs inside the cluster, so writing to it changes nothing outside.
     actsOutside: ({ extraArgs = {} }: Values) =>
       JSON.stringify(extraArgs).includes("://powerdns-api.") ? undefined : "changes DNS records",
     valuesOfOthers: () => ({ argocd: sharedDefinition }),

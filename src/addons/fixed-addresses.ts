@@ -1,7 +1,8 @@
 /**
- * Load-balancer addresses that a Service requests from Cilium. If another Service has the requested address, the Service
- * gets none, and also loses its previous one. It keeps its address when the request is removed. Cilium serves a Service
- * without a request from the smallest free block, which is often the address that another one has just left.
+ * Checks the fixed load-balancer addresses that a Service requests from Cilium. If another Service has the requested
+ * address, the Service gets none, and also loses its previous one. It keeps its address when the request is removed.
+ * Cilium serves a Service without a request from the smallest free block, which is often the address that another
+ * Service has just left.
  * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go.
  */
 import { type Problem, problemIf } from "../config/problems.ts";
@@ -10,7 +11,10 @@ import type { ClusterFacts } from "./addon.ts";
 
 export const familyNames = { ipv4: "IPv4", ipv6: "IPv6" } as const;
 
-/** Returns the cluster's ranges of one family, never the placeholder of a template. */
+/**
+ * Returns the cluster's real load-balancer ranges of one family, even if the facts have the placeholders of a Sveltos
+ * template.
+ */
 export function rangesOfFamily({ addresses }: ClusterFacts, family: keyof typeof familyNames): string[] {
   return (addresses.ownLoadBalancerRanges ?? addresses.loadBalancerRanges).filter((each) => familyOf(each) === family);
 }

@@ -67,7 +67,10 @@ function missingFamilyWarnings(facts: ClusterFacts, subject: string, addresses: 
   });
 }
 
-/** Warns about Gateways in the add-on's manifests. It never refuses, because the user can have more pools. */
+/**
+ * Warns about Gateways in the add-on's manifests. These are never errors, because the user can have further address
+ * pools in Cilium.
+ */
 export function furtherGatewayWarnings(
   facts: ClusterFacts,
   gateways: readonly KubernetesObject[],

@@ -5,7 +5,10 @@ export function usesSsh(url: string): boolean {
   return !url.startsWith("https://");
 }
 
-/** @param keys of the Secret that the engine expects */
+/**
+ * Reports an SSH URL, for which Orrery cannot create the Secret.
+ * @param keys the keys that Argo CD or Flux expects in that Secret
+ */
 export function sshProblems(engine: string, url: string, keys: string, existingSecrets: boolean): Problem[] {
   return problemIf(!existingSecrets && usesSsh(url), {
     path: "repository.url",

@@ -7,7 +7,10 @@ interface GpuVendor {
   drivers: readonly string[];
   /** Label of the nodes on which its plugin runs. */
   label: string;
-  /** Whether a driver in the release selects a node too. Only safe if a node without such a GPU still boots. */
+  /**
+   * Whether a driver among the extensions of the release, which all nodes get, also selects a node. That is only safe
+   * if a node without such a GPU still boots with the driver.
+   */
   countsRelease: boolean;
 }
 
@@ -32,7 +35,10 @@ export function gpuNodes(
   });
 }
 
-/** Node Feature Discovery labels the nodes too, and so can the user. */
+/**
+ * With this add-on, Node Feature Discovery sets the GPU label, so the plugin can run on nodes that Orrery has not
+ * selected.
+ */
 const discovery = "node-feature-discovery";
 
 function hasOwnLabel({ settings }: NodePlan, { label }: GpuVendor): boolean {
@@ -64,7 +70,7 @@ export function gpuWarnings(
   const selected = gpuNodes(facts, mappings, vendor);
   const others = facts.nodes.filter((node) => !selected.includes(node) && !hasOwnLabel(node, vendor));
   const hasNode = others.length < facts.nodes.length;
-  // Without `mappings`, a device can be anything, so it only counts if the plugin has no other node.
+  // Without `mappings`, a PCI device may not be a GPU, so its VM is only reported if the plugin runs on no node.
   const lacking = others.filter(({ settings }) =>
     settings.pciDevices?.some((name) => mappings?.includes(name) ?? !hasNode),
   );

@@ -19,12 +19,15 @@ export const loginSettings = z.strictObject({
 });
 type LoginSettings = z.output<typeof loginSettings>;
 
-/** As `readerGroup`, it stands for all accounts at the issuer. */
+/** The value of `readerGroup` that stands for all accounts at the issuer. */
 export const everyAccount = "*";
 
 export const isPendingClient = (clientId: string): boolean => clientId.startsWith("pending-");
 
-/** A client that does not exist yet has no secret to ask for. */
+/**
+ * Gives the client's Secret a generated placeholder while the client ID begins with `pending-`, because such a client
+ * does not exist yet.
+ */
 export function secretOfClient(secret: ExpectedSecret, { clientId }: LoginSettings): ExpectedSecret {
   return isPendingClient(clientId) ? { ...secret, random: "placeholder" } : secret;
 }
@@ -34,13 +37,13 @@ export function issuerOf({ oidcIssuer = "" }: ClusterFacts, { issuer }: LoginSet
   return (issuer ?? oidcIssuer).replace(/\/$/, "");
 }
 
-/** Issuers of Authentik, Auth0 and Entra ID. */
+/** Matches the issuer URLs of Authentik, Auth0 and Entra ID, whose trailing slash is part of the issuer. */
 const endsWithSlash = /\/application\/o\/[^/]+\/$|\.auth0\.com\/$|^https:\/\/sts\.windows\.net\//;
 
 /**
  * Returns the issuer for a client that compares it with the text in each token. Working stack files can have an extra
- * trailing slash, so the slash is only kept if it is known to be part of the issuer. The API server needs the exact
- * text too.
+ * trailing slash, so the slash is only kept if it is known to be part of the issuer. That includes the API server's
+ * issuer, which must be exact too.
  */
 export function exactIssuerOf(facts: ClusterFacts, login: LoginSettings & { exactIssuer?: boolean }): string {
   const { issuer = facts.oidcIssuer ?? "", exactIssuer } = login;

@@ -37,7 +37,8 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
     "default-setting.yaml"
   ];
   if (text === undefined) return [];
-  // Sveltos or Git can still have to apply the values, and then overwrites the listed settings.
+  // Whether the chart values contain a setting. Planned values take precedence over the ConfigMap, because Sveltos or
+  // Git may not have applied them yet.
   const isListed = (key: string, name: string): boolean =>
     (values ? valueAt(values, ["defaultSettings", key]) : parse(text)?.[name]) != null;
   return Object.entries(usualSettings).flatMap(([key, usual]): Finding | [] => {
@@ -47,7 +48,8 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
     const about = { kind: "addon-setting", subject: `Longhorn's setting ${name}` };
     const patch = (change: object): string =>
       `\`${kubectl} patch settings.longhorn.io ${name} --namespace ${namespace} --type merge --patch '${JSON.stringify(change)}'\``;
-    // The longhorn-manager pods race to write the listed values, and each gives up after a few conflicts.
+    // Report a setting that differs from the chart's ConfigMap. The longhorn-manager pods race to write these values,
+    // and each gives up after a few conflicts.
     const listed = parse(text)?.[name];
     if (setting && listed != null && String(listed).trim() !== value) {
       return {
@@ -57,7 +59,8 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
           `run ${patch({ value: String(listed) })}, or keep it with \`values.defaultSettings.${key}\` of the add-on`,
       };
     }
-    // Orrery only ever sets this drain policy, so any other value is the user's choice.
+    // This is the only drain policy other than the default that Orrery sets. Any other value is the user's choice, and
+    // is not reported.
     const isOwn = key !== "nodeDrainPolicy" || value === "allow-if-replica-is-stopped";
     if (value !== "" && value !== String(usual) && isOwn && !isListed(key, name)) {
       return {
@@ -68,7 +71,8 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
       };
     }
     if (key !== "taintToleration" || status?.applied !== false) return [];
-    // Any change of the object triggers a retry, but a detached volume does not.
+    // The advised patch only sets an annotation: any change of the Setting makes Longhorn retry, but detaching a volume
+    // does not.
     const retry = { metadata: { annotations: { "retry-after-version": setting?.metadata.resourceVersion ?? "" } } };
     return {
       ...about,

@@ -1,5 +1,6 @@
 /**
- * A Longhorn volume keeps the data locality that its class had when it was created.
+ * Finds Longhorn volumes with an outdated data locality. A volume keeps the data locality that its class had when it
+ * was created.
  * Source: github.com/longhorn/longhorn-manager, v1.12.1: csi/util.go, webhook/resources/volume/validator.go.
  */
 import { valueAt } from "../config/schema-tree.ts";

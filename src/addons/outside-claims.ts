@@ -1,4 +1,7 @@
-/** Describes the things that an add-on owns outside its cluster, for the comparison between clusters. */
+/**
+ * Describes the things that an add-on owns outside its cluster, such as DNS records or Git folders. These claims are
+ * compared to find clusters that would interfere with each other.
+ */
 import { posix } from "node:path";
 import type { Decision } from "../model/decisions.ts";
 import type { ClusterFacts } from "../model/facts.ts";
@@ -11,7 +14,7 @@ export type ClaimFacts = Pick<ClusterFacts, "name" | "domain" | "siteId">;
 export interface OutsideClaim {
   /** Identifies the system in the whole site: `dns cloudflare`. */
   system: string;
-  /** Paths in the system, each with everything below it: `net/example`. An empty one is the whole system. */
+  /** Paths in the system, each with everything below it: `net/example`. An empty path is the whole system. */
   parts: readonly string[];
   /** @default none */
   excludedParts?: readonly string[];
@@ -20,17 +23,24 @@ export interface OutsideClaim {
    * @default it treats all entries as its own
    */
   owner?: string;
-  /** Returns what it does to other clusters, without subject: `deletes the records of luna`. @default they can share it */
+  /**
+   * Returns what the add-on does to other clusters, without a subject: `deletes the records of luna`.
+   * @default clusters can share these parts
+   */
   harm?: (others: string) => string;
   /**
-   * Returns an edit of this cluster that ends the collision without a loss. Paths are below `addons.<name>`.
+   * Returns an edit of this cluster's stack file that ends the collision without a loss. Paths are below
+   * `addons.<name>`.
    * @param isNew whether the add-on is known not to run yet
    * @returns undefined if the other cluster must change
    */
   fix: (isNew: boolean) => Decision["fix"] | undefined;
 }
 
-/** Identifies a server. A Service's name means another server in each cluster. */
+/**
+ * Returns an ID for the server of a URL. A Service's name means another server in each cluster, so its ID includes the
+ * cluster.
+ */
 export function serverOf(url: string, cluster: string): string {
   const { host, hostname } = new URL(url);
   return /\.svc(\.|$)/.test(hostname) ? `${host} in ${cluster}` : host;
@@ -39,7 +49,7 @@ export function serverOf(url: string, cluster: string): string {
 interface GitFolders {
   url: string;
   branch: string;
-  /** The folders that the engine applies, by their settings below `repository`. */
+  /** The folders that Argo CD or Flux applies, by their settings below `repository`. */
   read: Record<string, { folder: string | undefined; usual: string }>;
   /** The folders into which `render` must write this cluster's add-ons. */
   written: readonly string[];

@@ -66,7 +66,10 @@ export function spreadOverNodes(matchLabels: Record<string, string>): Record<str
   ];
 }
 
-/** Talos' cloud controller manager needs the network and DNS to remove this taint from new nodes. */
+/**
+ * Toleration for the network and DNS pods. Talos' cloud controller manager needs them before it can remove this taint
+ * from new nodes.
+ */
 export const uninitializedToleration = {
   key: "node.cloudprovider.kubernetes.io/uninitialized",
   operator: "Exists",
@@ -98,7 +101,7 @@ export function daemonNodes(
   tolerations: readonly { key?: string }[],
   nodeSelector: Record<string, unknown> = {},
 ): NodePlan[] {
-  // All machines of a downstream cluster have the same image, and its pools can be empty.
+  // In a downstream cluster, every node counts: all its machines have the same image, and its pools can be empty.
   if (facts.clusterApi) return [...facts.nodes];
   const isReserved = !podsOnControlPlanes(facts.podsOnControlPlanes, facts.nodes);
   const selected = Object.entries(nodeSelector).filter(([label]) =>

@@ -1,4 +1,4 @@
-/** Exports of `orrery/addon`: everything that the file of an add-on needs. It does not load the providers. */
+/** Exports of `orrery/addon`: everything that the file of an add-on needs. It does not load Pulumi's providers. */
 export { z } from "zod";
 export type {
   Addon,

@@ -1,5 +1,6 @@
 /**
- * A volume gets the reclaim policy of its storage class when it is created, and keeps it when the class changes.
+ * Finds volumes and storage classes with an outdated reclaim policy. A volume gets the reclaim policy of its storage
+ * class when it is created, and keeps it when the class changes.
  * Source: kubernetes.io/docs/concepts/storage/storage-classes (reclaim policy).
  */
 import type { VolumeObject } from "../operations/clients/objects.ts";
@@ -43,7 +44,7 @@ export function reclaimPolicyCheck(
     ]);
     const ofVolumes = deletableVolumes(volumes, drivers).flatMap((volume): Finding | [] => {
       const name = volume.spec.storageClassName ?? "";
-      // After a class was renamed, its volumes compare with all others of their driver.
+      // If the volume's class no longer exists, as after a rename, compare it with all classes of its driver.
       const others = classes.flatMap((each) => (each.provisioner === driverOf(volume) ? each.metadata.name : []));
       const compared = policies.has(name) ? [name] : others;
       if (!name || compared.length === 0 || compared.some((each) => policies.get(each) !== "Retain")) return [];

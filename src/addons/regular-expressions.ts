@@ -19,7 +19,11 @@ export function expressionProblems(path: string, expression: string, value = exp
   }
 }
 
-/** Returns a token with the same structure, but not the same meaning. @throws Error if only JavaScript has the token */
+/**
+ * Converts a token of RE2 into one that JavaScript parses with the same structure. The meaning can differ, because only
+ * the syntax is checked.
+ * @throws Error if RE2 does not support the token
+ */
 function inJavaScript(token: string): string {
   if (/^\(\?<?[=!]/.test(token)) throw new Error("lookahead and lookbehind are not supported");
   if (/^\\(?![afnrtvxAbBzdDsSwWpPQC])[1-9A-Za-z]$/.test(token)) throw new Error("unsupported escape or backreference");

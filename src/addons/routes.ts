@@ -15,7 +15,10 @@ type GatewayReference = z.output<typeof gatewayReference>;
 
 const envoyNamespace = "envoy-gateway-system";
 
-/** Returns the reference for a route. The gateway of the add-on envoy-gateway also has a listener without TLS. */
+/**
+ * Returns the reference for a route. For the gateway of the add-on envoy-gateway, it defaults to port 443, because that
+ * gateway also has a listener without TLS.
+ */
 export function parentOf(gateway: GatewayReference): GatewayReference & { port?: number } {
   return gateway.namespace === envoyNamespace && !gateway.sectionName ? { ...gateway, port: 443 } : { ...gateway };
 }

@@ -42,7 +42,7 @@ export function tenantPodSecurity(exempt: readonly string[]): KubernetesObject[]
     ],
     validations: [
       {
-        // Capsule and the cluster's administrators can edit the Tenant.
+        // Whoever may update the Tenant is exempt, such as Capsule and the cluster's administrators.
         expression: `variables.tenant in ${JSON.stringify(["", ...exempt])} || authorizer.group("capsule.clastix.io").resource("tenants").name(variables.tenant).check("update").allowed()`,
         messageExpression:
           '"the tenant " + variables.tenant + " cannot allow privileged pods; ask your administrator to label the namespace, or to list the tenant in the capsule setting privilegedTenants"',

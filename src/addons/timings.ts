@@ -39,7 +39,7 @@ export const addonTimings = {
 } as const;
 
 interface AddonTiming {
-  /** Keys below `settings`. @default it is about a derived value */
+  /** Keys below `settings`. @default none: the entry describes `derived` */
   settings?: readonly string[];
   /** A value that Orrery derives from the cluster. */
   derived?: string;

@@ -1,7 +1,10 @@
 /** Checks the paths of URLs in settings. A proxy can serve an API at any path, so most results are only warnings. */
 import { describe, type Problem, problemIf } from "../config/problems.ts";
 
-/** Returns the path as it is written: `new URL` adds a slash, and cannot read `git@host:path`. */
+/**
+ * Returns the path of a URL as it is written. `new URL` is not used, because it adds a slash, and cannot read
+ * `git@host:path`.
+ */
 function pathIn(url: string): string {
   return url.replace(/^([a-z][\w+]*:\/\/[^/?#]*|git@[^:/]*:?)/i, "").replace(/[?#].*/s, "");
 }
@@ -26,7 +29,8 @@ export function missingPathWarnings(
 /** Warns of a Git URL without a repository. On the public hosts, its path has an owner and a name. */
 export function repositoryPathWarnings(setting: string, url: string | undefined): string[] {
   const isPublic = /[/@](github\.com|gitlab\.com|bitbucket\.org|codeberg\.org)[:/]/i.test(url ?? "");
-  // The address of a branch or a file in the browser. Only GitLab has deeper paths for repositories.
+  // Matches the end of a web page's URL for a branch or a file. On GitHub it follows owner and name; GitLab's
+  // repositories can have deeper paths, which end at `/-/`.
   const page = /[/@]github\.com[:/]/i.test(url ?? "")
     ? /(?<=^\/?[^/]+\/[^/]+)\/(tree|blob)\/.*$/
     : /\/-\/(tree|blob)\/.*$/;
@@ -45,7 +49,7 @@ export function extraPathWarnings(setting: string, url: string | undefined, extr
   return [describe({ path: `settings.${setting}`, value: url, message, hint: `remove ${found}` })];
 }
 
-/** Reports a URL with a path for a program that does not start with one, even if it is only a slash. */
+/** Reports a URL with a path, even a single slash, for a program that refuses to start with such a URL. */
 export function forbiddenPathProblems(path: string, url: string, program: string): Problem[] {
   const message = `has a path, with which ${program} does not start`;
   return problemIf(pathIn(url) !== "", { path, value: url, message, hint: `remove ${pathIn(url)} from its end` });

@@ -59,7 +59,7 @@ export default defineAddon({
       issuer: chosen.issuer && { kind: "ClusterIssuer", name: chosen.issuer },
       certificate: {
         dnsNames: namesOf(facts, chosen.hostnames),
-        // OpenBAO's roles only allow names in the cluster's domains.
+        // Omit the Service's names, because OpenBAO's roles only allow names in the cluster's domains.
         ...(chosen.issuer === "vault" ? { includeInternalServiceNames: false } : {}),
       },
     },
@@ -86,7 +86,10 @@ function namesOf({ domain }: ClusterFacts, hostnames?: string[]): string[] {
   return hostnames ?? (domain ? [`kube.${domain}`] : []);
 }
 
-/** The name of a downstream cluster resolves to the management cluster, which forwards requests. */
+/**
+ * Returns the annotation that makes external-dns publish the host names. A downstream cluster gets none, because its
+ * name resolves to the management cluster, which forwards requests.
+ */
 function dnsAnnotations(facts: ClusterFacts, hostnames?: string[]): Record<string, string> {
   const names = facts.clusterApi ? [] : namesOf(facts, hostnames);
   return names.length > 0 ? { "external-dns.alpha.kubernetes.io/hostname": names.join(",") } : {};

@@ -21,7 +21,7 @@ const vault = appRoleSettings.extend({
   path: z.string().min(1).optional(),
 });
 
-/** The chart joins the servers with commas. */
+/** A DNS server's address or URL. It must not contain a comma, because the chart joins the servers with commas. */
 const dnsServer = z.string().refine((text) => {
   if (text.startsWith("https://")) return URL.canParse(text) && !/[\s,]/.test(text);
   const [, ipv4, ipv6, port = 53] = /^(?:([\d.]+)|\[(.*:.*)\]):(\d+)$/.exec(text) ?? [];
@@ -84,7 +84,7 @@ export default defineAddon({
   settings,
   example: { acme: { email: "admin@example.net", solver: { type: "cloudflare" } } },
   warnings: (_, { acme, vault: server }) => [
-    // The directories of step-ca, Vault and OpenBAO are below /acme.
+    // The ACME directories of step-ca, Vault and OpenBAO are below /acme, so a URL that ends there is incomplete.
     ...missingPathWarnings("acme.server", acme?.server, "/directory", /\/acme$/),
     ...vaultUrlWarnings("vault.url", server?.url),
   ],
@@ -116,9 +116,11 @@ export default defineAddon({
         kind: "ControllerConfiguration",
         enableGatewayAPI: gatewayApi,
       },
-      // The controller reads its configuration only when it starts, and the chart does not restart it.
+      // This annotation restarts the controller when `gatewayApi` changes. The controller reads its configuration only
+      // when it starts, and the chart does not restart it.
       ...(gatewayApi ? {} : { podAnnotations: { "orrery/gateway-api": "false" } }),
-      // The cluster's DNS can return internal records for split zones; certificate authorities query public DNS.
+      // Check challenges with public DNS, as certificate authorities do. The cluster's DNS can return internal records
+      // for split zones.
       dns01RecursiveNameserversOnly: true,
       dns01RecursiveNameservers: dnsServers?.map(withPort).join() ?? publicDns(facts),
     };
@@ -171,7 +173,7 @@ function gatewayProblems(acme: z.output<typeof settings>["acme"], envoy: unknown
   return [{ path: "gatewayApi", value: false, message: `is needed for ${users.join(" and ")}`, allowed: "true" }];
 }
 
-/** cert-manager does not start with an address that has no port. */
+/** Adds port 53 to a bare IP address, because cert-manager does not start with an address that has no port. */
 function withPort(server: string): string {
   if (!isIP(server)) return server;
   return server.includes(":") ? `[${server}]:53` : `${server}:53`;

@@ -50,7 +50,8 @@ export default defineAddon({
     tunnelId: "6ff42ae2-765d-4adf-8112-31c55c1551ef",
     ingress: [{ hostname: "*.example.net", service: "https://public.envoy-gateway-system.svc:443" }],
   },
-  // Cloudflare treats all connectors of a tunnel as replicas, and sends a request to any of them, whatever its host name.
+  // Two clusters must not share a tunnel. Cloudflare treats all connectors of a tunnel as replicas, and sends a request
+  // to any of them, whatever its host name.
   // Source: github.com/cloudflare/cloudflare-docs, "Tunnel availability and failover".
   owns: ({ name: cluster }, { tunnelId }) => [
     {
@@ -75,7 +76,7 @@ export default defineAddon({
         const hint = "or set addons.envoy-gateway.settings.gateway.issuer to acme";
         return [{ path: `ingress[${index}].originRequest.noTLSVerify`, message, allowed: "true", hint }];
       }
-      // Services of gateways that users create begin with `envoy-`.
+      // Services of gateways that users create begin with `envoy-`, and are accepted without a check.
       if (!envoy || !name || name.startsWith("envoy-") || name === own) return [];
       const message = "refers to a gateway that envoy-gateway does not create";
       return [{ path: `ingress[${index}].service`, value: service, message, ...help }];
@@ -119,14 +120,20 @@ function gatewayIn(service: string): string | undefined {
   return /^https:\/\/([^/.]+)\.envoy-gateway-system\.svc\b/.exec(service)?.[1];
 }
 
-/** Gateways of envoy-gateway only accept the names that they serve, and cloudflared sends the name of the service. */
+/**
+ * Sets the TLS server name of a rule that targets a gateway of envoy-gateway. The gateway only accepts the names that
+ * it serves, and cloudflared would send the name of the Service.
+ */
 function withServerName(rule: z.output<typeof settings>["ingress"][number]) {
   const { hostname, service, originRequest } = rule;
   if (!gatewayIn(service)) return rule;
   return { ...rule, originRequest: { originServerName: hostname.replace("*", name), ...originRequest } };
 }
 
-/** Source: ingress/ingress.go of cloudflared. A single word can be a built-in service, such as `hello_world`. */
+/**
+ * Reports a target that cloudflared rejects.
+ * Source: ingress/ingress.go of cloudflared. A single word can be a built-in service, such as `hello_world`.
+ */
 function targetProblems(path: string, service: string): Problem[] {
   if (/^(unix(\+tls)?:|http_status:|[a-z_-]+$)/.test(service)) return [];
   if (service.includes("://")) return forbiddenPathProblems(path, service, "cloudflared");

@@ -12,7 +12,7 @@ export default defineAddon({
   movable: true,
   // The Service identifies the plugin, because the Deployment differs between its published manifest and its chart.
   mainObject: { apiVersion: "v1", kind: "Service", metadata: { name: "barman-cloud" } },
-  // Only the leader would become ready, so there is one replica.
+  // There is no setting for replicas, because only the leader would become ready.
   settings: noSettings,
   values: () => ({
     fullnameOverride: "cloudnative-pg-barman",

@@ -46,8 +46,8 @@ export default defineAddon({
   settings,
   values: (facts, { replicas }) => ({
     crds: { create: true },
-    // In days. Clients such as ZITADEL read the CA certificate of a database only when they start. By default, it
-    // expires after 90 days, and they could no longer connect.
+    // Makes certificates last ten years (in days). Clients such as ZITADEL read the CA certificate of a database only
+    // when they start. By default, it expires after 90 days, and they could no longer connect.
     config: { data: { CERTIFICATE_DURATION: "3650" } },
     replicaCount: replicasOf(facts, replicas),
     priorityClassName: "system-cluster-critical",
@@ -57,7 +57,7 @@ export default defineAddon({
     rbac: { aggregateClusterRoles: true },
   }),
   objects: (facts, { replicas }) => disruptionBudgetOf(facts, replicasOf(facts, replicas), operator),
-  // Only databases need volumes, the operator itself does not.
+  // Waits for a storage class if there is one, but does not require it: only databases need volumes.
   after: ["dns", "storage-class"],
   provides: () => ["crd:postgresql.cnpg.io"],
   definitions: {

@@ -38,7 +38,7 @@ export default defineAddon({
   namespace: { name: "kube-system" },
   namespaceReason: "it is a part of the cluster itself",
   settings,
-  // CoreDNS also runs on control planes.
+  // All nodes count for the replicas, because CoreDNS also runs on control planes.
   values: ({ addresses: { dnsServiceAddresses }, nodes, clusterApi, dnsDomain }, { replicas, cacheSeconds }) => ({
     replicaCount: replicasOf({ nodes }, replicas, nodes.length),
     priorityClassName: "system-cluster-critical",
@@ -63,13 +63,14 @@ export default defineAddon({
           { name: "ready" },
           {
             name: "kubernetes",
-            // Many charts assume cluster.local. Reverse lookups return names in the first domain.
+            // Always serve cluster.local too, because many charts assume it. Reverse lookups return names in the first
+            // domain.
             parameters: `${dnsDomain ? `${dnsDomain} ` : ""}cluster.local in-addr.arpa ip6.arpa`,
             configBlock: "pods insecure\nfallthrough in-addr.arpa ip6.arpa\nttl 30",
           },
           { name: "prometheus", parameters: ":9153" },
           { name: "forward", parameters: ". /etc/resolv.conf", configBlock: "max_concurrent 1000" },
-          // The chart drops a parameter of 0, which leaves CoreDNS' default of an hour.
+          // For 0, omit the plugin: the chart drops a parameter of 0, which would leave CoreDNS' default of an hour.
           ...(cacheSeconds === 0 ? [] : [{ name: "cache", parameters: cacheSeconds }]),
           { name: "loop" },
           { name: "reload" },

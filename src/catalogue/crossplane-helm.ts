@@ -2,7 +2,10 @@ import { z } from "zod";
 import { defineAddon, type KubernetesObject } from "../addons/addon.ts";
 import { imageOf } from "../model/defaults/images.ts";
 
-/** Name of the provider and of its service account. It differs from the names that users give their own. */
+/**
+ * Name of Crossplane's Helm provider and of its service account. The prefix avoids the names that users give their own
+ * providers.
+ */
 export const helmProvider = "orrery-provider-helm";
 
 const settings = z.strictObject({

@@ -65,8 +65,8 @@ export default defineAddon({
 const name = "provider-kubernetes";
 const runtime = { apiVersion: "pkg.crossplane.io/v1beta1", kind: "DeploymentRuntimeConfig" };
 /**
- * Applies Kubernetes objects for compositions. Its service account has a fixed name, and only the permissions that other
- * objects grant it.
+ * Returns the objects that install provider-kubernetes, which applies Kubernetes objects for compositions. Its service
+ * account has a fixed name, and only the permissions that other objects grant it.
  */
 const providerObjects = (image: string): KubernetesObject[] => [
   { ...runtime, metadata: { name }, spec: { serviceAccountTemplate: { metadata: { name } } } },

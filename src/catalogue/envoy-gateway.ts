@@ -62,10 +62,15 @@ type Settings = z.output<typeof settings>;
 
 const namespace = "envoy-gateway-system";
 const className = "envoy";
-/** Names of the class settings and of the controller's Service, which a gateway cannot have. */
+/**
+ * Names that a gateway cannot have, because the EnvoyProxy of the GatewayClass and the controller's Service use them.
+ */
 const taken = [className, "envoy-gateway"];
 
-/** Versions for the Gateway API that the add-on `gateway-api` installs by default. */
+/**
+ * Chart versions by Cilium version, each for the Gateway API that the add-on `gateway-api` installs by default with
+ * that Cilium.
+ */
 const byCilium = chartVersionFor("cilium", {
   // Gateway API v1.3.0
   "1.18": "v1.5.9",
@@ -118,8 +123,8 @@ export default defineAddon({
       ...furtherGatewayWarnings(facts, further, platform?.settings),
     ];
   },
-  // The chart contains the Gateway API's experimental CRDs. Helm keeps existing CRDs, but delivery engines replace
-  // them.
+  // The chart contains the Gateway API's experimental CRDs. Helm keeps existing CRDs, but Argo CD, Flux and Sveltos
+  // replace them.
   undeliverable: ({ release: { cilium } }) =>
     minorNumber(cilium) < 20
       ? undefined
@@ -153,10 +158,11 @@ export default defineAddon({
   }),
   valuesOfOthers: withoutWildcardRecords,
   objects: (facts, chosen, platform) => {
-    // The proxies' default is `Local`.
+    // Only `Cluster` needs to be set, because the default of the proxies' Services is `Local`.
     const service = trafficPolicy(facts, platform) === "Cluster" ? { externalTrafficPolicy: "Cluster" } : undefined;
     const { gateway: wanted } = chosen;
-    // `spec.addresses` of the Gateway would become external IPs, which Cilium neither assigns nor announces.
+    // Request the address with an annotation, because `spec.addresses` of the Gateway would become external IPs, which
+    // Cilium neither assigns nor announces.
     const fixed = wanted?.address && { annotations: { [addressAnnotation]: [wanted.address].flat().join() } };
     return [
       proxySettings(facts, chosen, className, service),
@@ -261,8 +267,8 @@ function hostnamesOf({ name, domain }: ClusterFacts, { hostnames }: { hostnames?
 }
 
 /**
- * Excludes the gateway's wildcard hostnames from external-dns-pihole, which by itself only excludes the usual wildcard.
- * Pi-hole does not support wildcards, and external-dns aborts each update at the first one.
+ * Excludes the gateway's wildcard hostnames from external-dns-pihole, which by itself only excludes the wildcards of
+ * its own domains. Pi-hole does not support wildcards, and external-dns aborts each update at the first one.
  */
 function withoutWildcardRecords(facts: ClusterFacts, { gateway: wanted }: Settings): Record<string, Values> {
   const usual = facts.domain ? [`*.${facts.domain}`] : [];

@@ -56,7 +56,8 @@ export default defineAddon({
   },
   values: (facts, chosen) => ({
     ...externalDnsValues(name, provider, facts, chosen),
-    // Pi-hole has no wildcards, and a gateway's wildcard would abort each update before the remaining records.
+    // Exclude wildcards: Pi-hole has none, and a gateway's wildcard would abort each update before the remaining
+    // records.
     excludeDomains: [...new Set([...(chosen.domains ?? []), facts.domain])].flatMap((each) =>
       each ? `*.${each}` : [],
     ),
@@ -66,7 +67,7 @@ export default defineAddon({
     txtPrefix: undefined,
     extraArgs: {
       "pihole-server": chosen.url,
-      // Later versions only have this API, and exit if they get the flag.
+      // From chart 1.22 on, external-dns only has API version 6, and exits if it gets this flag.
       "pihole-api-version": hasExternalDnsChart(name, facts, "1.22") ? undefined : "6",
       "pihole-tls-skip-verify": chosen.insecure,
     },

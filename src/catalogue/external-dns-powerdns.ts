@@ -60,7 +60,10 @@ export default defineAddon({
   }),
 });
 
-/** external-dns also applies its domains to the names of zones, and skips the records of other zones without an error. */
+/**
+ * Warns about domains whose PowerDNS zone is not among `domains`. external-dns also applies its domains to the names of
+ * zones, and skips the records of other zones without an error.
+ */
 function ignoredZoneWarnings(facts: ClusterFacts, chosen: z.output<typeof settings>, platform?: Platform): string[] {
   const server = platform?.settings.powerdns as { zones: string[] } | undefined;
   if (!server || !new URL(chosen.url).hostname.startsWith("powerdns-api.")) return [];

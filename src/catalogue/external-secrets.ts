@@ -56,7 +56,7 @@ export default defineAddon({
   example: { infisical: { clientId: "a1b2c3", project: "platform", environment: "prod" } },
   warnings: (_, { vault: server, infisical: project }) => [
     ...vaultUrlWarnings("vault.url", server?.url),
-    // Infisical's SDK appends /api, unless the URL ends with exactly that.
+    // Warn of anything after /api: Infisical's SDK appends /api, unless the URL ends with exactly that.
     ...extraPathWarnings("infisical.url", project?.url, /(?<=\/api)\/.*$/),
   ],
   check: (_, { vault: server }) => (server ? appRoleProblems(server) : []),
@@ -116,7 +116,7 @@ function clientSecret({ clientId, project }: NonNullable<Settings["infisical"]>)
   };
 }
 
-/** @param name also the name of the provider */
+/** @param name of the store, and of its provider in External Secrets */
 function store(name: string, access: Record<string, unknown>, platform?: Platform): KubernetesObject {
   return {
     apiVersion: "external-secrets.io/v1",
@@ -124,7 +124,8 @@ function store(name: string, access: Record<string, unknown>, platform?: Platfor
     metadata: { name },
     spec: {
       provider: { [name]: access },
-      // Owners of tenants can create ExternalSecrets, and would read all secrets of the platform.
+      // Keep Capsule's tenants from using the store. Their owners can create ExternalSecrets, and would read all
+      // secrets in it.
       ...(platform?.settings.capsule ? { conditions: [{ namespaceSelector: outsideTenants }] } : {}),
     },
   };

@@ -111,7 +111,7 @@ export default defineAddon({
       // reinstalled Flux would uninstall their charts.
       crds: { annotations: { "helm.sh/resource-policy": "keep" } },
       policies: { create: true },
-      // Objects in this namespace can apply anything, and only Pulumi and Flux create them.
+      // No multi-tenancy lockdown: objects in this namespace may apply anything, and only Pulumi and Flux create them.
       multitenancy: { enabled: false },
       sourceController: { create: true, ...first },
       helmController: { create: true, ...first },
@@ -163,7 +163,10 @@ function repositoryToken(url: string, username: string): ExpectedSecret {
   };
 }
 
-/** Rejects a folder that overlaps the platform, because two Kustomizations would apply and prune the same objects. */
+/**
+ * Rejects a folder that overlaps the folders of the rendered add-ons, because two Kustomizations would apply and prune
+ * the same objects.
+ */
 function appsPathProblems({ name }: ClusterFacts, { path, appsPath }: { path?: string; appsPath?: string }): Problem[] {
   if (appsPath === undefined) return [];
   const contains = (outer: string, inner: string): boolean =>
@@ -180,7 +183,7 @@ function appsPathProblems({ name }: ClusterFacts, { path, appsPath }: { path?: s
   });
 }
 
-/** Source and Kustomizations for the platform and the user's applications. */
+/** Returns the GitRepository, and the Kustomizations for the rendered add-ons and for the user's applications. */
 function fromGit({ name }: ClusterFacts, { repository }: z.output<typeof settings>): KubernetesObject[] {
   if (!repository) return [];
   const { url, branch, username, appsPath, path = `clusters/${name}/flux/platform` } = repository;

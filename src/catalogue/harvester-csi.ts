@@ -37,7 +37,8 @@ export default defineAddon({
   // Talos exempts the namespace from pod security, and the driver mounts volumes for all pods.
   namespace: { name: "kube-system" },
   settings,
-  // The chart has no settings for requests and priorities, and a LimitRange would affect all of kube-system.
+  // The pods get no requests or priorities: the chart has no values for them, and a LimitRange would affect all of
+  // kube-system.
   values: (facts, { hostStorageClass, replicas }) => {
     const tolerations = tolerationsOf(facts.nodes);
     return {
@@ -72,7 +73,7 @@ export default defineAddon({
   ],
 });
 
-/** The chart schedules controllers only on control planes. */
+/** Counts the control plane nodes, because the chart schedules controllers only there. */
 function controlPlanesOf({ nodes }: ClusterFacts): number {
   return nodes.filter(({ role }) => role === "controlplane").length;
 }

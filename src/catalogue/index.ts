@@ -50,7 +50,10 @@ export function builtInFiles(): ReadonlyMap<string, string> {
   return filesByName;
 }
 
-/** Loads a file of the project. One that replaces an entry keeps the limits that it does not set itself. */
+/**
+ * Loads an add-on file of the project. If it replaces a built-in add-on, it inherits the version limits and checks that
+ * it does not set itself.
+ */
 function withLimits(file: string): Addon {
   const addon = loadEntry(file);
   const problem = limitsProblem(addon);
@@ -82,7 +85,8 @@ function withDefaults(addon: Addon): Addon {
 export function loadEntry(path: string): Addon {
   const addon = defaultExport(path);
   if (!isAddon(addon)) throw new Error(`${path} must have a default export created with defineAddon`);
-  // Node.js does not check types, and the guards against deletions would overlook these two mistakes.
+  // Check these two mistakes at run time: Node.js does not check types, and the checks before a deletion would silently
+  // miss the fields.
   if (Array.isArray(addon.definitions))
     throw new Error(`${path}: definitions must be an object with API versions as its keys, such as example.net/v1`);
   if ("leftTo" in addon) throw new Error(`${path}: leftTo is not a field of an add-on; use keptBy`);

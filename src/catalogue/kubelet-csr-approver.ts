@@ -58,7 +58,7 @@ function nameRule({ addresses, nodes, clusterApi }: ClusterFacts): string {
   const rule = clusterApi ? `${cluster}-(control-plane|workers)-[a-z0-9-]+` : `${cluster}[a-z]{2,6}[0-9]{2,3}`;
   const ruled = new RegExp(`^${rule}$`);
   const given = nodes
-    // In a template, the name of the cluster is a placeholder, so generated names are recognized by their pool.
+    // In a Sveltos template, the name of the cluster is a placeholder, so generated names are recognized by their pool.
     .filter(
       ({ name, pool, metal, derivedName }) =>
         !clusterApi && (metal || derivedName ? !ruled.test(name) : !/^[a-z]{2,6}$/.test(pool)),

@@ -21,7 +21,7 @@ export default defineAddon({
   description: "permissions in the whole cluster for groups of the OpenID Connect issuer, such as the roles of Zitadel",
   tested: "process",
   sources: ["https://kubernetes.io/docs/reference/access-authn-authz/rbac/: the role of a binding cannot change"],
-  // The bindings are cluster-scoped; delivery engines still need a namespace.
+  // The bindings are cluster-scoped; Argo CD, Flux and Sveltos still need a namespace.
   namespace: { name: "kube-system" },
   namespaceReason: "its objects have no namespace",
   settings,

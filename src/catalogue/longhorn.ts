@@ -29,7 +29,10 @@ const settings = z.strictObject({
   reclaimPolicy: z.enum(["Delete", "Retain"]).default("Delete"),
 });
 
-/** The manager's own tolerations and selector replace the global ones. Source: chart/templates/daemonset-sa.yaml. */
+/**
+ * Returns the nodes that run longhorn-manager. Its own tolerations and selector replace the global ones. Source:
+ * chart/templates/daemonset-sa.yaml.
+ */
 function managerNodes(facts: ClusterFacts, values: Values = {}): NodePlan[] {
   const chosen = (key: string): unknown => {
     const own = valueAt(values, ["longhornManager", key]);
@@ -40,7 +43,10 @@ function managerNodes(facts: ClusterFacts, values: Values = {}): NodePlan[] {
   return daemonNodes(facts, Array.isArray(tolerations) ? tolerations : tolerationsOf(facts.nodes), selector);
 }
 
-/** Source: github.com/longhorn/website, advanced-resources/default-disk-and-node-config.md. */
+/**
+ * Returns whether Longhorn creates its default disk on a node.
+ * Source: github.com/longhorn/website, advanced-resources/default-disk-and-node-config.md.
+ */
 function hasDefaultDisk({ settings: { labels } }: NodePlan, values: Values): boolean {
   const needsLabel = String(valueAt(values, ["defaultSettings", "createDefaultDiskLabeledNodes"])) === "true";
   return !needsLabel || labels?.["node.longhorn.io/create-default-disk"] === "true";
@@ -71,7 +77,8 @@ export default defineAddon({
   // Longhorn manages its own priorities and disruption budgets: a budget protects the last replica of a volume.
   values: (facts, { dataPath, copies, defaultClass, reclaimPolicy }) => {
     const replicas = dataCopiesOf(facts, copies);
-    // Cluster API deletes the disk of a drained node, so only an explicit setting lifts that protection.
+    // Whether a node with the last replica of a volume may be drained. In a downstream cluster, only an explicit
+    // `copies: 1` allows that, because Cluster API deletes the disk of a drained node.
     const drainsLastReplica = facts.clusterApi ? copies === 1 : nodesForPods(facts) === 1 || replicas === 1;
     // Volumes are also mounted on nodes with taints.
     const tolerations = tolerationsOf(facts.nodes);
@@ -79,7 +86,7 @@ export default defineAddon({
       ...(tolerations.length > 0 ? { global: { tolerations } } : {}),
       persistence: { defaultClass, defaultClassReplicaCount: replicas, reclaimPolicy },
       defaultSettings: {
-        // Longhorn keeps a setting that is no longer among the values.
+        // Always set these defaults, because Longhorn keeps a setting that is no longer among the values.
         ...usualSettings,
         defaultDataPath: dataPath,
         defaultReplicaCount: replicas,
@@ -93,13 +100,14 @@ export default defineAddon({
         ...(tolerations.length > 0
           ? { taintToleration: tolerations.map(({ key, effect }) => `${key}:${effect}`).join(";") }
           : {}),
-        // By default, volumes keep their engine after an upgrade. Only detached and healthy ones get the new one.
+        // By default, volumes keep their Longhorn engine after an upgrade. With this setting, detached and healthy
+        // volumes get the new engine.
         concurrentAutomaticEngineUpgradePerNodeLimit: 1,
         // Disables the check for new versions, because the version is pinned.
         upgradeChecker: false,
         allowCollectingLonghornUsageMetrics: false,
       },
-      // Delivery engines that render the chart would run this job before its service account exists. The manager also
+      // Argo CD renders the chart itself, and would run this job before its service account exists. The manager also
       // checks the version when it starts.
       preUpgradeChecker: { jobEnabled: false },
       longhornManager: { resources: { requests: { cpu: "100m", memory: "256Mi" } } },
@@ -146,7 +154,9 @@ export default defineAddon({
   timeoutSeconds: 900,
 });
 
-/** Longhorn itself creates its storage class again when these values change. */
+/**
+ * Returns the reclaim policy of the class `longhorn`. Longhorn itself recreates that class when these values change.
+ */
 function reclaimPolicies(values: Values): Record<string, unknown> {
   const policy = valueAt(values, ["persistence", "reclaimPolicy"]);
   return policy === undefined ? {} : { longhorn: policy };

@@ -53,7 +53,7 @@ export default defineAddon({
     "https://github.com/pgsty/silo: the fork that publishes the images pgsty/minio and pgsty/mc",
     "https://github.com/pgsty/silo, RELEASE.2026-09-03T13-18-01Z: README.md, docs/security/advisories.md: releases after 2026-08-04, with the fixes, are only published as the renamed product pgsty/silo",
   ],
-  // The last chart.
+  // This is the last version of the chart that MinIO has published.
   chart: { repository: "https://charts.min.io", name: "minio", version: "5.4.0" },
   // The jobs that create buckets do not restrict their own privileges.
   namespace: { name, podSecurity: "baseline" },
@@ -64,7 +64,7 @@ export default defineAddon({
   objects: ({ domain }, { gateway, host }) => {
     const hostname = host ?? `s3.${domain}`;
     if (!gateway) return [];
-    // Downloads can take any time.
+    // No timeout, because downloads can take any time.
     const common = { namespace: name, timeouts: { request: "0s" } };
     return [
       httpRoute({ ...common, name, hostname, port: 9000 }, gateway),
@@ -129,7 +129,7 @@ function values(
       enabled: true,
       size: `${driveGiB}Gi`,
       storageClass,
-      // The claim of a single server is part of the chart, which would delete it with another number of servers.
+      // Keep the PVC of a single server. It is part of the chart, which would delete it with another number of servers.
       ...(servers === 1 ? { annotations: keptAnnotations } : {}),
     },
     existingSecret: rootPassword.name,

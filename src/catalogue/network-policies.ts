@@ -33,7 +33,7 @@ export default defineAddon({
     "https://github.com/cilium/cilium/issues/14912: only the main addresses of nodes have their identity",
     "https://istio.io/latest/docs/ambient/install/platform-prerequisites/#cilium: probes of pods in the mesh",
   ],
-  // The policies are cluster-scoped; delivery engines still need a namespace.
+  // The policies are cluster-scoped; Argo CD, Flux and Sveltos still need a namespace.
   namespace: { name: "kube-system" },
   namespaceReason: "its objects have no namespace",
   settings,
@@ -67,7 +67,7 @@ export function trustedNamespaces(objects: Objects): string[] | undefined {
   return valueAt(policyIn(objects), trustedPath) as string[] | undefined;
 }
 
-/** Returns the objects with the policy that the setting `trusted` would give. */
+/** Returns the objects with these namespaces added to the policy, as if the setting `trusted` listed them. */
 export function withTrusted(objects: readonly KubernetesObject[], namespaces: readonly string[]): KubernetesObject[] {
   return objects.map((object) => {
     if (!policyIn([object])) return object;
@@ -78,7 +78,10 @@ export function withTrusted(objects: readonly KubernetesObject[], namespaces: re
   });
 }
 
-/** Returns the setting by which a policy allows other nodes; undefined if it denies no ingress. */
+/**
+ * Returns the setting by which a policy allows other nodes, or `own` if pods only accept their own node; undefined if
+ * it denies no ingress.
+ */
 export function allowedNodes(objects: Objects): "allowAllNodes" | "allowControlPlanes" | "own" | undefined {
   const entities = valueAt(policyIn(objects), ["spec", "ingress", 0, "fromEntities"]) as string[] | undefined;
   if (entities?.includes("remote-node")) return "allowAllNodes";
@@ -95,7 +98,10 @@ export function withNodesOf(deployed: Objects, objects: readonly KubernetesObjec
   });
 }
 
-/** Allows DNS, the API server, and traffic from the platform: gateways and metrics. */
+/**
+ * Returns the policy that denies traffic by default. It allows DNS, the API server, and traffic from the namespaces of
+ * catalogue add-ons, such as gateways and metrics.
+ */
 function defaultDeny(
   { vip }: ClusterFacts["addresses"],
   { deny, exempt, trusted = [], allowAllNodes, allowControlPlanes }: z.output<typeof settings>,
@@ -104,7 +110,8 @@ function defaultDeny(
   const ofCatalogue = platform?.namespaces.filter((name) => !platform.customNamespaces?.includes(name)) ?? [];
   const system = [...new Set(["kube-node-lease", "kube-public", "kube-system", ...ofCatalogue, ...trusted])].sort();
   const publicService = [...new Set([...system, ...exempt])].sort();
-  // A node that forwards an outside request replaces its source address, so the request has that node's identity.
+  // Other nodes are only allowed on request: a node that forwards an outside request replaces its source address, so
+  // the request has that node's identity.
   const otherNodes = allowAllNodes ? ["remote-node"] : allowControlPlanes ? ["kube-apiserver"] : [];
   return {
     apiVersion: "cilium.io/v2",
@@ -115,7 +122,8 @@ function defaultDeny(
       endpointSelector: {
         matchExpressions: [
           { key: namespaceLabel, operator: "NotIn", values: publicService },
-          // Cilium's gateways and health checks have no namespace, so the first expression matches them, too.
+          // Excludes Cilium's gateways and health checks. They have no namespace, so the first expression matches them
+          // too.
           { key: namespaceLabel, operator: "Exists" },
         ],
       },

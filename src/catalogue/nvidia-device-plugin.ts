@@ -32,7 +32,8 @@ const drivers = [
 ];
 const toolkits = ["lts", "production", "new-feature"].map((branch) => `siderolabs/nvidia-container-toolkit-${branch}`);
 const gpuLabel = "nvidia.com/gpu.present";
-// A node that loads the modules without having a GPU never finishes its boot.
+// Only a node's own extensions select it, not those that all nodes get: a node that loads the modules without having a
+// GPU never finishes its boot.
 const vendor = { drivers, label: gpuLabel, countsRelease: false };
 
 export default defineAddon({
@@ -76,7 +77,8 @@ export default defineAddon({
   after: [],
   workloads: () => [{ kind: "DaemonSet", name: "nvidia-device-plugin" }],
   machine: (facts, { mappings }) => [
-    // Pods with an unknown runtime class are rejected. Talos configures the runtime before the chart is installed.
+    // Talos creates the RuntimeClass, so that it exists before the chart is installed. Pods with an unknown runtime
+    // class are rejected.
     {
       nodes: "controlplane",
       patch: {

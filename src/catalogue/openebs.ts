@@ -54,7 +54,7 @@ export default defineAddon({
   }),
   provides: (_, chosen) => storageClass(chosen.storageClass, chosen.defaultClass),
   providesWith: { "default-storage-class": "defaultClass" },
-  // The kubelet cannot mount the volumes without the add-on's folder.
+  // Removing the add-on loses these volumes, because the kubelet cannot mount them without the add-on's folder.
   volumeDrivers: drivers,
   remaining: [reclaimPolicyCheck(drivers)],
   fixedSettings: { path: { value: pathValue, reason: fixedFolder } },

@@ -72,7 +72,7 @@ const trustedAuthority = {
   extraVolumeMounts: [{ name: "authority", mountPath: "/etc/ssl/certs/proxmox.crt", subPath: "proxmox.crt" }],
 };
 
-/** Unlike the other clients of Proxmox VE, the plugin does not add this path. */
+/** Adds `/api2/json` to a URL without a path. Unlike the other clients of Proxmox VE, the plugin does not add it. */
 function withApiPath(url: string): string {
   return new URL(url).pathname === "/" ? new URL("/api2/json", url).href : url;
 }
@@ -100,7 +100,7 @@ export default defineAddon({
       : [`settings.url: does not end with /api2/json, the path of the API; write ${new URL(url).origin}/api2/json`],
   hazards: (_, { tokenId }) => tokenIdProblems("tokenId", tokenId),
   check: ({ nodes, clusterApi }, { storageClasses }) => [
-    // The management cluster labels the nodes of a downstream cluster.
+    // A downstream cluster needs no known hosts here, because the management cluster labels its nodes.
     ...(clusterApi || nodes.some(({ vm }) => vm) ? [] : [noHosts]),
     ...classProblems("storageClasses", storageClasses),
   ],
@@ -110,9 +110,9 @@ export default defineAddon({
     existingConfigSecret: configSecret,
     existingConfigSecretKey: "config.yaml",
     ...(chosen.authority ? trustedAuthority : {}),
-    // The plugin only reads the certificate when it starts.
+    // This checksum restarts the plugin, which only reads the certificate when it starts.
     ...(chosen.authority ? { controller: { podAnnotations: { "checksum/authority": sha256(chosen.authority) } } } : {}),
-    // Every firewall allows control planes to reach the Proxmox API.
+    // The controller runs on the control planes, because every firewall allows them to reach the Proxmox API.
     nodeSelector: { [controlPlaneToleration.key]: "" },
     tolerations: [controlPlaneToleration],
     node: {
@@ -169,7 +169,7 @@ export default defineAddon({
       },
     },
   ],
-  // The plugin uses the node's host to find its disks.
+  // Labels each VM's node with its region and host, by which the plugin finds the node's disks.
   machine: ({ nodes }, { region }) =>
     nodes.flatMap(({ name, vm }) => {
       if (!vm) return [];
@@ -180,7 +180,8 @@ export default defineAddon({
 });
 
 /**
- * A volume stores the parameters of its class when it is created, and the plugin attaches its disk with those.
+ * Reports volumes whose parameters differ from their storage class. A volume stores the parameters of its class when it
+ * is created, and the plugin attaches its disk with those.
  * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi (controller.go, parameters.go).
  */
 async function parameterCheck({ list }: ClusterView): Promise<Finding[]> {

@@ -146,7 +146,7 @@ export default defineAddon({
   // The operator starts the daemons after the Helm release is ready.
   workloads: () => [],
   mainObject: { apiVersion: "ceph.rook.io/v1", kind: "CephCluster", metadata: { name: namespace, namespace } },
-  // Each node pulls Ceph's image, and the monitors start one at a time.
+  // Waits up to 20 minutes for Ceph, because each node pulls its image, and the monitors start one at a time.
   start: {
     name: "Ceph",
     awaited: "the OSDs of Ceph",
@@ -158,7 +158,10 @@ export default defineAddon({
   selectedBy: [{ "rook-ceph": "true" }],
 });
 
-/** Selects the data disks by their interfaces, so that Ceph never takes a disk that proxmox-csi attaches. */
+/**
+ * Fills in the default for `disks`. It selects the VMs' data disks by their interfaces, so that Ceph never takes a disk
+ * that proxmox-csi attaches.
+ */
 function withDisks(facts: ClusterFacts, chosen: Written): Settings {
   if (chosen.disks) return { ...chosen, disks: chosen.disks };
   const devices = nodesWithDataDisks(facts, chosen).map((node) => [node.name, dataDiskPaths(node)]);
@@ -176,7 +179,10 @@ function dataDiskPaths({ vm }: NodePlan): string[] {
   return (vm?.disks.slice(1) ?? []).map((disk) => `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-${disk.interface}`);
 }
 
-/** src/program/plan/guards/storage/ceph-default-disks.ts checks that nothing else is meant to use the disks. */
+/**
+ * Reports why `disks` must be set, if no VM has a data disk for the default.
+ * src/program/plan/guards/storage/ceph-default-disks.ts checks that nothing else is meant to use the disks.
+ */
 function defaultDiskProblems(facts: ClusterFacts, chosen: Written): Problem[] {
   if (nodesWithDataDisks(facts, chosen).length > 0) return [];
   if (facts.clusterApi) {
@@ -265,8 +271,8 @@ function nodesWithDisks(facts: ClusterFacts, disks: Settings["disks"]): number {
 function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Settings): Values {
   const places = Math.max(1, nodesWithDisks(facts, disks));
   const global = {
-    // Ceph keeps an option that is no longer among the values.
-    // Its own pool `.mgr` has this size.
+    // Always set both options, because Ceph keeps an option that is no longer among the values. Ceph's built-in pool
+    // `.mgr` gets the default size.
     osd_pool_default_size: String(Math.min(places, 3)),
     mon_warn_on_pool_no_redundancy: String(places > 1 && !blockPools.some(({ copies }) => copies === 1)),
   };
@@ -280,7 +286,8 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
 }
 
 /**
- * The chart sets budgets, priorities and requests for the daemons; Rook adjusts the budget to the state of the data.
+ * Returns the spec of the CephCluster. It omits disruption budgets, priorities and requests, because the chart sets
+ * them, and Rook adjusts the budgets to the state of the data.
  */
 function clusterSpec(facts: ClusterFacts, { disks, encrypted, onControlPlanes }: Settings): Values {
   // Daemons run on the named nodes regardless of the taints in their settings.

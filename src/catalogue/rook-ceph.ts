@@ -43,7 +43,7 @@ export default defineAddon({
         ),
     },
   ],
-  // The chart also selects the version of Ceph.
+  // Upgrades are limited, because the chart also selects the version of Ceph.
   upgradePath: { up: "minor", down: "patch" },
   stepWarning: (from, to) =>
     inRange(from, "<1.20") && inRange(to, ">=1.20")

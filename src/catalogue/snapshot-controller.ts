@@ -43,7 +43,7 @@ export default defineAddon({
       pdb: canMoveReplicas(facts, replicasOf(facts, replicas)) ? { maxUnavailable: 1 } : {},
       topologySpreadConstraints: spreadOverNodes({ "app.kubernetes.io/name": "snapshot-controller" }),
     },
-    // Only converts group snapshots of old versions, which a new cluster does not have.
+    // The webhook only converts group snapshots of old versions, which a new cluster does not have.
     webhook: { enabled: false },
     // The classes are separate objects, because Helm cannot install them in the same release as their CRD.
     volumeSnapshotClasses: [],
@@ -55,8 +55,8 @@ export default defineAddon({
       metadata: {
         name,
         annotations: {
-          // Clusters can have classes from the chart, which delivery engines would delete after Pulumi has adopted
-          // them.
+          // Existing clusters can have these classes from the chart. Without the annotations, Argo CD, Flux or Sveltos
+          // would delete them after Pulumi has adopted them.
           ...keptAnnotations,
           "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
           ...(isDefault ? { "snapshot.storage.kubernetes.io/is-default-class": "true" } : {}),
@@ -86,7 +86,8 @@ interface SnapshotContent {
 }
 
 /**
- * A snapshot gets the deletion policy of its class when it is taken.
+ * Reports snapshots with the policy Delete whose class now has Retain. A snapshot gets the deletion policy of its class
+ * when it is taken.
  * Source: kubernetes.io/docs/concepts/storage/volume-snapshot-classes.
  */
 async function deletionPolicyCheck({ list, kubectl }: ClusterView): Promise<Finding[]> {

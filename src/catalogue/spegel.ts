@@ -13,7 +13,10 @@ const settings = z.strictObject({
 
 export const loginSecret = "spegel-login";
 
-/** Paths of the values for the login. The debug page has no login, and lists the images of its node. */
+/**
+ * Paths of the chart values that enable the login. They include the switch for the debug page, which has no login and
+ * lists the images of its node.
+ */
 export const loginValues = ["basicAuthSecretName", "spegel.debugWebEnabled"];
 
 export function isIpv6First({ addresses }: ClusterFacts): boolean {
@@ -21,8 +24,9 @@ export function isIpv6First({ addresses }: ClusterFacts): boolean {
 }
 
 /**
- * Spegel only puts brackets around the IPv6 address of its first target (main.go, configurationCommand). The chart has a
- * single target with `trafficDistribution: PreferSameNode`, which Kubernetes accepts from 1.34 on.
+ * Returns whether containerd must get a single mirror address (target) for Spegel. Spegel only puts brackets around the
+ * IPv6 address of its first target (main.go, configurationCommand). The chart has a single target with
+ * `trafficDistribution: PreferSameNode`, which Kubernetes accepts from 1.34 on.
  */
 function hasOneTarget(facts: ClusterFacts): boolean {
   return isIpv6First(facts) && minorNumber(facts.release.kubernetes) >= 34;
@@ -87,7 +91,8 @@ export default defineAddon({
   ],
   // By default, Cilium ignores `trafficDistribution`, and layers would pass through a third node.
   valuesOfOthers: (facts) => ({ cilium: hasOneTarget(facts) ? { loadBalancer: { serviceTopology: true } } : {} }),
-  // Only downstream clusters and nodes in `kept` need this patch. Orrery already applies it to all other nodes.
+  // Only downstream clusters and the nodes under the stack file's `kept` need this patch. Orrery already applies it to
+  // all other nodes.
   machine: ({ clusterApi, nodes }) =>
     (clusterApi ? ["all" as const] : nodes.flatMap(({ name, isKept }) => (isKept ? { name } : []))).map((target) => ({
       nodes: target,

@@ -30,7 +30,8 @@ export default defineAddon({
       when: (addons) => addons.some(({ chart, delivery }) => delivery === "sveltos" && chart && hasRemoteSchema(chart)),
     },
   ],
-  // `when` only gets the add-ons of the cluster that runs Sveltos.
+  // This warning covers downstream clusters, because `when` above only sees the add-ons of the cluster that runs
+  // Sveltos.
   stepWarning: (from, to) =>
     inRange(from, "<1.19") && inRange(to, ">=1.19")
       ? "from 1.19 on, Sveltos rejects a chart whose schema refers to a URL, such as Zitadel's, also in downstream clusters"
@@ -41,15 +42,15 @@ export default defineAddon({
   values: (_, { telemetry, agentless }) => ({
     agent: { managementCluster: agentless },
     telemetry: { disabled: !telemetry },
-    // The default token lasts five hours, and can only be renewed while it is valid. It would not survive a longer
-    // outage or a restore of etcd.
+    // Replaces the default token with a service account token. The default token lasts five hours, and can only be
+    // renewed while it is valid. It would not survive a longer outage or a restore of etcd.
     registerMgmtClusterJob: { registerMgmtCluster: { args: ["--labels=", "--service-account-token=true"] } },
     // These controllers are for hundreds of clusters, support bundles and language models.
     shardController: { enabled: false },
     techsupportController: { enabled: false },
     mcpServer: { enabled: false },
   }),
-  // A job of the chart also creates the namespace, but later.
+  // Create the namespace here, because the job of the chart that also creates it runs too late for the SveltosCluster.
   objects: (facts) => [
     { apiVersion: "v1", kind: "Namespace", metadata: { name: managementNamespace } },
     managementCluster(facts),

@@ -33,7 +33,7 @@ export function archiveFile({ name, version }: Chart): string {
  * provider/pkg/provider/helm_release.go.
  */
 export function archivePath(chart: Chart): string {
-  // The hash makes Pulumi upgrade the release whenever a file changes.
+  // The path contains the hash, so that Pulumi upgrades the Helm release whenever a file of the chart changes.
   if (chart.local) return `.orrery/own-charts/${chart.local.hash.slice(0, 16)}/${archiveFile(chart)}`;
   return `${chartsFolder}/${archiveFile(chart)}`;
 }
@@ -44,7 +44,8 @@ export function manifestsUrl({ repository, version, manifests }: Chart): string 
 
 /**
  * Packs a chart with these files. The bytes must never change, because `vendor/charts/SHA256SUMS` has their hash; the
- * package `tar` writes other headers. Source: POSIX.1-2017, pax, "ustar Interchange Format".
+ * npm package `tar` is not used, because it writes different headers. Source: POSIX.1-2017, pax, "ustar Interchange
+ * Format".
  */
 export function packChart(
   name: string,
@@ -62,7 +63,7 @@ export function packChart(
 function headerOf(path: string, size: number): Buffer {
   const header = Buffer.alloc(512);
   const write = (at: number, text: string) => header.write(text, at);
-  // A longer path is split at a slash.
+  // The name field holds 100 bytes, so a longer path is split at a slash into a prefix and a name.
   const split = Buffer.byteLength(path) > 100 ? path.slice(0, 156).lastIndexOf("/") : -1;
   const [prefix, name] = [path.slice(0, Math.max(split, 0)), path.slice(split + 1)];
   if (Buffer.byteLength(name) > 100 || Buffer.byteLength(prefix) > 155) {
@@ -73,7 +74,7 @@ function headerOf(path: string, size: number): Buffer {
   write(100, "0000644\0");
   write(124, `${size.toString(8).padStart(11, "0")}\0`);
   write(136, "00000000000\0");
-  // The checksum counts itself as spaces.
+  // The checksum is computed with its own field filled with spaces.
   write(148, "        ");
   write(156, "0");
   write(257, "ustar\x0000");
@@ -104,7 +105,10 @@ export function entriesIn(archive: Buffer, path: RegExp): [string, Buffer][] {
   }
 }
 
-/** Returns whether Helm has anything to render. The lab's stand-ins for published charts have nothing. */
+/**
+ * Returns whether Helm has anything to render. The empty charts that replace published ones in the lab, Orrery's
+ * simulated site, have nothing.
+ */
 export function hasTemplates(archive: Buffer): boolean {
   return filesIn(archive, /^[^/]+\/(templates|crds|charts)\/./).length > 0;
 }

@@ -19,7 +19,10 @@ export interface ChartFiles {
   templates: string;
   /** Subcharts by the key of their values; undefined for missing ones. */
   dependencies: Record<string, ChartFiles | undefined>;
-  /** Paths of values that enable a subchart, by the same keys; the first value that is set applies. */
+  /**
+   * Paths of the values that enable each subchart, with the keys of `dependencies`. The first value that is set
+   * applies.
+   */
   conditions: Record<string, string[]>;
 }
 

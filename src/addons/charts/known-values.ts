@@ -22,14 +22,20 @@ function below(chart: ChartFiles, values: Bag, defaults: Bag, path: string[], sc
   });
 }
 
-/** An empty default accepts any value, such as labels or resources. So does a map without a schema. */
+/**
+ * Returns whether a value accepts any keys below it, like labels or resources. That is so if its default is empty or
+ * not a map, or, without a default, if its schema lists no properties.
+ */
 function isOpen(key: string, defaults: Bag, named: Bag | undefined): boolean {
   if (!(key in defaults)) return named !== undefined && !isBag(named.properties) && !("$ref" in named);
   const inside = defaults[key];
   return !isBag(inside) || Object.keys(inside).length === 0;
 }
 
-/** A subchart receives its own values, those that the parent chart sets, and `global`. */
+/**
+ * Returns the unknown values of a subchart. It accepts its own values, those that the parent chart sets for it, and
+ * `global`.
+ */
 function inDependency({ dependencies }: ChartFiles, key: string, value: unknown, given: unknown): string[] {
   const inner = dependencies[key];
   if (!inner || !isBag(value)) return [];

@@ -1,4 +1,7 @@
-/** Up to Orrery 1.1, zlib packed charts, so a recorded checksum can depend on the machine that has recorded it. */
+/**
+ * Reproduces the chart archives of Orrery up to 1.1, so that their checksums in `vendor/charts/SHA256SUMS` still match.
+ * Those versions packed charts with zlib, whose output depends on the machine.
+ */
 import { gunzipSync, gzipSync } from "node:zlib";
 import { sha256 } from "../../util/checksums.ts";
 

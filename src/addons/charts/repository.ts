@@ -77,10 +77,10 @@ export function registryUrl(reference: string): string {
   return `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/${path.join("/")}`;
 }
 
-/** @param version or a digest */
+/** @param version the chart's version, or a digest */
 async function pull(url: string, version: string, route?: Route): Promise<Buffer> {
   const registry = registryUrl(url);
-  // A tag cannot contain a plus sign.
+  // An OCI tag cannot contain a plus sign, so Helm publishes such a version with an underscore.
   const manifest = await getFromRegistry(
     `${registry}/manifests/${version.replace("+", "_")}`,
     { accept: manifestType },

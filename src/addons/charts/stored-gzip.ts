@@ -1,7 +1,7 @@
 /**
  * Writes gzip without compression, with the same bytes on every machine. zlib writes the operating system into the
- * header, and its builds can choose other blocks. Recorded checksums require the header and the blocks of the official
- * Node.js for Linux. Source: RFC 1951, 3.2.4; RFC 1952, 2.3.
+ * header, and its builds can choose other blocks. This code writes the same header and blocks as the official Node.js
+ * for Linux, so that the existing checksums of chart archives still match. Source: RFC 1951, 3.2.4; RFC 1952, 2.3.
  */
 import { crc32 } from "node:zlib";
 

@@ -1,4 +1,7 @@
-/** Reads from the templates of a chart what its result depends on, other than its values. */
+/**
+ * Searches the templates of a chart for inputs other than its values: random data, the cluster's objects and APIs, and
+ * the Helm revision.
+ */
 import { entriesIn } from "./archive.ts";
 
 /** Texts by their path in the archive. */

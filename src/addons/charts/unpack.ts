@@ -1,4 +1,4 @@
-/** Chart archives, as created by `helm package`: one folder with the chart. */
+/** Unpacks chart archives as `helm package` creates them, with one folder that contains the chart. */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

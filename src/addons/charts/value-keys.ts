@@ -2,8 +2,8 @@
 import lists from "./value-keys.json" with { type: "json" };
 
 /**
- * Add-ons whose keys were listed from an older chart than their newest, with that chart's version. Remove an entry when
- * you update its list.
+ * Add-ons whose keys in value-keys.json come from an older chart than the catalogue's newest, with that older version.
+ * Remove an add-on here when you update its keys.
  */
 export const listedVersions: Readonly<Record<string, string>> = { "external-secrets": "2.9.0", flux: "2.18.3" };
 

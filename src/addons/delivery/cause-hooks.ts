@@ -32,13 +32,15 @@ export interface CauseHooksArgs {
 }
 
 export interface CauseHooks {
-  /** Adds the hooks to those of a chart. */
+  /** Adds these hooks to the existing hooks of a chart's resource. */
   chart: (hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
-  /** Adds the hooks to those of a Kubernetes object. */
+  /** Adds these hooks to the existing hooks of a Kubernetes object's resource. */
   object: (resource: string, hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
   /** Adds the causes to the error of a hook that waits itself. Pulumi calls no error hook when a hook fails. */
   explain: (urn: string, error: unknown) => Promise<never>;
-  /** Records that a resource has changed, if it does not have the hooks above. */
+  /**
+   * Notes for `failures` that a resource has changed. It is for resources that get no hooks from `chart` or `object`.
+   */
   noteChange: (step: pulumi.ResourceHookArgs) => void;
   /** Waits for the `direct` add-ons that this run has changed, and describes those that have failed. */
   failures: (show: (text: string) => void) => Promise<string[]>;
@@ -75,7 +77,7 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
   });
   const failures: CauseHooks["failures"] = async (show) => {
     const changed = changedAddons(name, addons, changes);
-    // Any chart can have routes, which are only read together with the Gateway API.
+    // Any chart can have routes, and the health check only reads routes if the add-on gateway-api is included.
     const names = new Set(["gateway-api", ...changed.flatMap((each) => withNeeded(each.name, addons))]);
     const hasOfflineNodes = args.facts.nodes.some(({ isOffline }) => isOffline);
     return (await lastingFailures(changed, () => readAddons(names, args, true), show, hasOfflineNodes)).map(
@@ -92,7 +94,8 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
     }),
   );
   const failed = new pulumi.ErrorHook(`${name}-name-causes`, async ({ urn, errors }) => {
-    // After an interruption, the engine must still get the provider's own error.
+    // Ignore a failed report: after an interruption, Pulumi's engine must still get the Kubernetes provider's own
+    // error.
     await bestEffort(report(urn, errors.join("\n")));
     return false;
   });
@@ -119,7 +122,10 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
   };
 }
 
-/** @param changes by the name of the resource */
+/**
+ * Returns the awaited add-ons that Pulumi installs itself and that this run has changed.
+ * @param changes by the name of the Pulumi resource
+ */
 function changedAddons(
   cluster: string,
   addons: readonly AddonPlan[],

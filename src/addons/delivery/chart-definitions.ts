@@ -1,5 +1,5 @@
 /**
- * Definitions of custom resources in the folder `crds` of a chart. Helm creates them, but never updates them.
+ * Reads and updates the CRDs in the folder `crds` of a chart, because Helm creates them, but never updates them.
  * Source: helm.sh/docs/chart_best_practices/custom_resource_definitions.
  */
 import { readFileSync } from "node:fs";
@@ -20,7 +20,7 @@ const folders = { all: /^[^/]+\/(charts\/[^/]+\/)*crds\/.*\.(ya?ml|json)$/, top:
 
 /**
  * @param archive path of the chart
- * @param which `top` omits those of its dependencies
+ * @param which `top` omits the CRDs of subcharts
  */
 export function definitionsIn(archive: string, which: keyof typeof folders = "all"): Definition[] {
   return filesIn(readFileSync(archive), folders[which])

@@ -26,7 +26,7 @@ export function credentialsHook(name: string, kubeconfig: pulumi.Output<string>)
     if (config === undefined) return;
     if (!isPreview) await deliveryNamed(addon).beforeEngineUpgrade?.(config, values);
     if (addon !== "cilium") return;
-    // The update may be a repair of the network, which must not depend on Hubble.
+    // Only warn if the renewal fails: the update may be a repair of the network, which must not depend on Hubble.
     await renewHubble(newInputs, config).catch((error: unknown) =>
       warn(`add-on cilium: Hubble's certificates are not renewed: ${messageOf(error)}; its next update tries again`),
     );

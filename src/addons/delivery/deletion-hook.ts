@@ -1,4 +1,7 @@
-/** Rejects deletions that would lose data, or delete objects that only Git manages now. */
+/**
+ * The Pulumi hook that refuses to delete an add-on's resource if that would lose data, or if only Git manages the
+ * object now. The same check runs in the preflight, which predicts the deletions before a run changes anything.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/index.ts";
@@ -71,8 +74,8 @@ export function isAddonResource({ urn, type, name }: Step): boolean {
 }
 
 /**
- * @param isAhead true in a preview or preflight, where nothing is deleted between the steps, so they can share one read
- * and one verdict
+ * @param isAhead true in a preview or preflight, where nothing is deleted between the steps, so all steps can share one
+ * read of the volumes and one verdict
  */
 function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
   const preview = pulumi.runtime.isDryRun();
@@ -100,13 +103,15 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
           `${step.early ? `${resource}: ` : ""}only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${stackFileCommand("up")}, or ${cli("pulumi")} state delete '${urn}' --target-dependents`,
         );
       }
-      // The Orrery CLI also previews these deletions, and removes the resources from the state instead.
+      // A preview only informs, because the Orrery CLI also previews these deletions, and then removes the resources
+      // from the state instead.
       if (!hasNamedGit) info(gitWarning());
       hasNamedGit = true;
       return allowed;
     }
     const deletion = deletionOf(resource, oldInputs);
-    // The preflight does not follow the alias of a namespace that is kept from now on.
+    // With a new `keepNamespace`, the namespace's resource gets another name through an alias. The preflight does not
+    // follow that alias and predicts a deletion, which is allowed because it never happens.
     if (step.early && resource === `${cluster}-namespace-${deletion.name}` && isKept(deletion.name)) return allowed;
     if (args.movedFrom?.includes(resource)) {
       if (step.early) return allowed;
@@ -117,7 +122,8 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
           `cannot delete ${deletion.kind} ${deletion.name}: the program still contains it as ${other}; remove the old resource from Pulumi's state instead: ${cli("pulumi")} state delete '${urn}' --target-dependents`,
         );
       }
-      // Charts change before the deletions, so only the step itself can see what they contain.
+      // Refuse to delete an object that a chart has taken over. Charts are upgraded before Pulumi deletes anything, so
+      // this can only be checked at the real deletion, not in a preview or preflight.
       const isLeaving = !isAhead && !planned.has(resource) && deletion.kind !== "Namespace";
       const config = isLeaving ? await configuration(step) : undefined;
       const release = config && (await releaseContaining(oldInputs, config));
@@ -127,7 +133,8 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
         );
       }
     }
-    // A chart that moves to another delivery stays installed.
+    // A chart that moves to another delivery (Argo CD, Flux or Sveltos) stays installed, so the user's objects need no
+    // check.
     const isHandedOver = step.type === types.helmRelease && !isUninstalled(String(oldInputs.name));
     const ofUser =
       !step.early && !isHandedOver && args.deployed.isReplaced() && (await deletionProblem(objects, step, "addon"));
@@ -135,7 +142,8 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
     if (step.type === types.helmRelease && isUninstalled(String(oldInputs.name))) {
       const [config, place] = [await configuration(step), { name: oldInputs.name, namespace: oldInputs.namespace }];
       const history = config ? await observe(() => readHistory(config, place)) : undefined;
-      // The run can be the one that repairs the cluster, so only the deletion itself needs an answer.
+      // If Helm's history cannot be read, fail only at the real deletion. A preview or preflight continues, because
+      // this run may repair the cluster.
       if (history?.isKnown === false && !isAhead) throw errorBehind(history);
       const problem = history?.isKnown && replacedReleaseProblem(urn, place, history.value);
       if (problem) return refused(problem);
@@ -155,7 +163,7 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
     const config = await configuration(step);
     if (config === undefined) return allowed;
     const loss = await observe(() => lossOf(risk, config));
-    // An add-on and its namespace lose the same volumes.
+    // An add-on and its namespace lose the same volumes, so both get the same verdict.
     const key = `${risk.isAllowed} ${loss.isKnown ? loss.value : `${risk.hint} ${loss.reason}`}`;
     const verdict = verdicts.get(key) ?? lossVerdict(risk, loss);
     verdicts.set(key, verdict);

@@ -1,6 +1,7 @@
 /**
- * Hooks for moving an add-on from one delivery to another. The new delivery adopts the existing objects, and then the
- * old delivery's resource is deleted from the program. The hooks ensure that this deletes nothing from the cluster, and
+ * Hooks for moving an add-on from one delivery to another. A delivery is the tool that installs the chart: Pulumi, or
+ * one of the engines Argo CD, Flux and Sveltos. The new delivery adopts the existing objects, and then the old
+ * delivery's resource is deleted from the program. The hooks ensure that this deletes nothing from the cluster, and
  * that a disabled add-on is deleted completely, unless another tool manages it.
  */
 
@@ -48,7 +49,7 @@ import { retainHook } from "./retained-volumes.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
 import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
 
-/** The member of `RunSteps` that `PlatformAddons` calls. */
+/** The hooks that a feature can add to the resources of add-ons, as part of its `RunSteps`. */
 export interface DeliveryGuards {
   /**
    * Creates the hooks that refuse a change which Argo CD, Flux or Sveltos would revert, whichever delivery the add-on
@@ -72,7 +73,7 @@ export type DeliveryHooks = Record<
   DeliveryName | "namespaces" | "keptNamespaces" | "secrets" | "values",
   pulumi.ResourceHookBinding
 > & {
-  /** @param isUpdatedProvider whether a hook waits for the object instead of Pulumi */
+  /** @param isUpdatedProvider true for an updated Cluster API provider, for which a hook waits instead of Pulumi */
   objects: (resource: string, isUpdatedProvider?: boolean) => pulumi.ResourceHookBinding;
   failures: CauseHooks["failures"];
 };
@@ -84,14 +85,14 @@ export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
   kubeconfig: pulumi.Output<string>;
   /** Names of removed add-ons whose volumes can be deleted. */
   allowDataLoss: readonly string[];
-  /** Allows replacing the objects of an own network plugin. @default false */
+  /** Allows replacing the objects of a network plugin that a custom add-on installs. @default false */
   allowNetworkPluginChange?: boolean;
-  /** Capabilities of other tools. @default none */
+  /** The stack file's `provided`: what other tools have installed, such as `cni`. @default none */
   provided?: readonly string[];
   deployed: DeployedStack;
   /** Returns the namespace in which an add-on is deployed. @default that of the catalogue */
   namespaceOf?: (addon: string) => string | undefined;
-  /** Encryption keys that Orrery has deployed. @default the state shows them */
+  /** Identifies the encryption keys that Orrery has deployed. @default they are read from the state */
   deployedKeys?: AddonRecords["keys"];
   /** The objects that the stack has created, to tell them from the user's in a namespace. */
   stored: StoredObjects;
@@ -115,7 +116,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     });
   const byName = new Map(addons.map((addon) => [addon.name, addon]));
   const deliveryOf = (addon: string): DeliveryName | undefined => byName.get(addon)?.delivery;
-  /** Returns the handover of the delivery that an add-on has from now on. */
+  /** Returns the handover hooks of the add-on's planned delivery; undefined if Pulumi installs it or it is disabled. */
   const receiverOf = (addon: string): Handover | undefined => handovers.get(deliveryOf(addon) ?? "");
   const report = hookLog("info");
 
@@ -138,7 +139,8 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       await updateChartDefinitions(newInputs, config);
       await deliveryNamed(place.name).beforeEngineUpgrade?.(config, releaseIn(newInputs).values);
     }
-    // The plan doesn't tell which engine had the release, and that engine can be among the removed add-ons.
+    // Stop every engine before Helm's release records are removed. The plan doesn't tell which engine had the release,
+    // and that engine can be among the removed add-ons.
     await removeRecords(place, async () => {
       for (const handover of handovers.values()) await handover.giveUp?.(place.name, config);
     });
@@ -208,7 +210,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     newClasses,
     async passOn(place) {
       if (!deliveryNamed(deliveryOf(place.name)).bypassesHelm) return;
-      // Nothing updates the records from now on, so they would describe an outdated release.
+      // The new engine bypasses Helm, so remove Helm's release records, which would become outdated.
       await removeRecords(place);
       await receiverOf(place.name)?.afterReceiving?.(place.name, place.kubeconfig);
     },
@@ -242,7 +244,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const live = namespaceHooks(`${name}-platform`, {
     namespaces: new Map(namespaces.map((namespace) => [namespace.name, namespace.labels ?? {}])),
     kubeconfig,
-    // An engine installs its chart into this namespace.
+    // The object that makes an engine install a chart also needs the add-on's own namespace.
     alsoNeeded: (addon) => byName.get(addon)?.namespace.name,
   });
 
@@ -288,7 +290,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       const first = network.has(resource) ? [keepNetwork] : [];
       const ofEngine = [...handovers.values()].flatMap((handover) => handover.beforeApplying?.(resource) ?? []);
       return causes.object(resource, {
-        // A creation also adopts an existing object.
+        // The engines' hooks also run before a creation, because that can adopt an existing object.
         beforeCreate: [...first, live.inside, defined, ...ofEngine],
         ...(ofEngine.length > 0 && { beforeUpdate: ofEngine }),
         ...(isUpdatedProvider && { afterCreate: [awaitProvider], afterUpdate: [awaitProvider] }),

@@ -10,11 +10,14 @@ import type { Handover, HandoverTools } from "./handover.ts";
 
 /**
  * The tool that installs the chart of an add-on: Pulumi, or a delivery engine in the cluster (Argo CD, Flux or
- * Sveltos). The members follow the order of a run, and end with those of `DeliveryStatus`. Planning loads every
- * delivery, so none may load the Pulumi SDK.
+ * Sveltos). The members are listed in the order in which a run uses them; `DeliveryStatus` has the rest. Planning loads
+ * every delivery, so none may load the Pulumi SDK.
  */
 export interface Delivery extends DeliveryStatus {
-  /** Set if its objects also serve other clusters, so that they contain placeholders instead of a cluster's facts. */
+  /**
+   * Set if the engine's objects are templates for several clusters. `factsOf` then replaces a cluster's facts with
+   * placeholders.
+   */
   templates?: {
     factsOf(facts: ClusterFacts): ClusterFacts;
     /** Returns the labels of the clusters that get an add-on. @param labels of this cluster */
@@ -27,7 +30,7 @@ export interface Delivery extends DeliveryStatus {
    * them.
    */
   findsClusters?: true;
-  /** True if it retries a chart until another tool has defined its kinds. */
+  /** True if the engine retries a chart until another tool has installed the CRDs that it needs. */
   retriesUnknownKinds?: true;
   /** Kind of the object that makes the engine install a chart. */
   chartKind?: string;
@@ -35,11 +38,20 @@ export interface Delivery extends DeliveryStatus {
   chartObjects?(addons: readonly AddonPlan[], facts: ClusterFacts): [addon: string, EngineObjects][];
   /** Returns the objects that the engine reads from Git alone. @param addons of all deliveries */
   ownedByGit?(addons: readonly AddonPlan[]): KubernetesObject[];
-  /** Reads a release from the object that has its values; undefined for the objects of other deliveries. */
+  /**
+   * Returns the name and values of a Helm release from the engine's object that holds them; undefined for the objects
+   * of other deliveries.
+   */
   releaseIn?(object: KubernetesObject): ReleaseInputs | undefined;
-  /** The capability that a cluster must have if another tool has installed the engine. @default that is not checked */
+  /**
+   * Describes how to find the engine in a cluster if another tool has installed it.
+   * @default its presence is not checked
+   */
   installation?: { title: string; namespace: string; type: string };
-  /** Returns whether the engine's chart also creates an object of the engine's add-on, so that it doesn't count as another tool's. */
+  /**
+   * Returns whether an object of the engine's add-on is also created by the engine's chart. Such an object is not taken
+   * for another tool's.
+   */
   isCreatedByEngine?(object: KubernetesObject): boolean;
   /** Runs before Pulumi upgrades the engine's own chart, or installs it over an existing one. */
   beforeEngineUpgrade?(kubeconfig: KubeconfigText, values: unknown): Promise<void>;
@@ -64,7 +76,7 @@ export interface EngineObjects {
 
 export interface ReleaseInputs {
   name: string;
-  /** @default the object has no values of a chart */
+  /** @default none: the object holds no chart values */
   delivery?: DeliveryName;
   values?: Values;
 }

@@ -1,4 +1,7 @@
-/** Finds the chart value that Orrery has deployed, as opposed to one that a refresh has found. Pure functions. */
+/**
+ * Finds the chart value that Orrery has deployed, as opposed to a manual edit that `pulumi refresh` has copied into the
+ * state. Pure functions.
+ */
 import { valueAt } from "../../config/schema-tree.ts";
 import type { AddonRecord } from "../../model/addon-records.ts";
 import type { DeployedChart, KubernetesObject } from "../../model/facts.ts";
@@ -7,7 +10,10 @@ import { inputsField } from "./stored-inputs.ts";
 
 interface DeployedValue {
   value: unknown;
-  /** Object in which another tool has set the value, so that it proves nothing. @default Orrery has deployed it */
+  /**
+   * Names the object in which another tool has set the value. The value may then differ from what Orrery deployed.
+   * @default Orrery has deployed it
+   */
   editedIn?: string;
 }
 
@@ -23,8 +29,9 @@ const valueFields = new Map<string, readonly string[]>([
 ]);
 
 /**
- * Returns the deployed value at a path; undefined if it is unknown or not set. The chart's resource is only read if
- * Orrery has not recorded the value.
+ * Returns the deployed value at a path; undefined if it is unknown or not set. `record` has the values that Orrery
+ * stored in the outputs of `PlatformAddons` when it deployed the add-on. The chart's resource is only read if the value
+ * is missing there.
  */
 export function deployedValue(
   path: readonly string[],
@@ -34,7 +41,8 @@ export function deployedValue(
   const recorded = record?.fixed?.[path.join(".")];
   if (recorded !== undefined) return { value: recorded };
   const { kind, metadata } = resource as Partial<KubernetesObject>;
-  // A refresh keeps the inputs of a Helm release, but not those of other resources. An import can lack them.
+  // Prefer the inputs of a Helm release: a refresh leaves them unchanged, unlike those of other resources. After an
+  // import they can be empty, and `values` is used.
   const inputs = kind === undefined ? (valueAt(resource, [inputsField, "values"]) ?? {}) : {};
   const value = valueAt(Object.keys(inputs).length > 0 ? inputs : values, path);
   if (value === undefined) return undefined;

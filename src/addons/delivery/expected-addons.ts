@@ -21,7 +21,10 @@ export function expectedAddon(plan: AddonPlan): ExpectedAddon {
   };
 }
 
-/** Returns the object in which an engine reports on the chart of an add-on; none for the delivery `direct`. */
+/**
+ * Returns the object in which Argo CD, Flux or Sveltos reports on the chart of an add-on; none for the delivery
+ * `direct`.
+ */
 export function engineReports(addon: string, delivery: string): ObjectName[] {
   const report = deliveryNamed(delivery).chartReport?.(addon);
   return report ? [report] : [];

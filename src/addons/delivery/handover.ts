@@ -1,6 +1,6 @@
 /**
- * Types of the hooks that Argo CD, Flux and Sveltos add to `delivery-hooks.ts`, to move a chart between deliveries.
- * States contain the names of hooks, so keep them.
+ * Types of the hooks that Argo CD, Flux and Sveltos add to `delivery-hooks.ts`, to move a chart between deliveries
+ * (Pulumi or one of these engines). Never rename a hook, because Pulumi's state refers to it by name.
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
@@ -26,19 +26,22 @@ export interface HandoverTools {
   passOn(release: { name: string; namespace: string; kubeconfig: KubeconfigText }): Promise<void>;
 }
 
-/** The new delivery adopts the objects of a chart first, and Pulumi then deletes the resource of the old one. */
+/**
+ * An engine's hooks for moving a chart to or from it. The new delivery adopts the chart's objects first, and Pulumi
+ * then deletes the old delivery's resource.
+ */
 export interface Handover {
   /** Runs before any other delivery installs a chart. */
   beforeOthers?: Hook;
-  /** Stops the engine before Pulumi replaces the records of a release that the engine may have installed. */
+  /** Stops the engine before Pulumi replaces Helm's records of a release that the engine may have installed. */
   giveUp?: Step;
-  /** Hooks of the object that makes the engine install a chart. The core adds its own around them. */
+  /** Hooks of the object that makes the engine install a chart. `deliveryHooks` adds the common hooks to them. */
   chart: Partial<Record<"afterCreate" | "beforeUpdate" | "afterUpdate" | "beforeDelete", Hook[]>>;
   /** Runs before Pulumi deletes its Helm release of an add-on that has moved to the engine. */
   beforeReceiving?: Step;
   /**
-   * Runs after that deletion. For an engine that bypasses Helm, it also runs when another engine hands over a Helm
-   * release.
+   * Runs after Pulumi has deleted that Helm release. For an engine that bypasses Helm, it also runs when another engine
+   * hands over a Helm release.
    */
   afterReceiving?: Step;
   /** Returns the hook that runs before Pulumi creates or updates one of the engine's own objects. */

@@ -1,7 +1,7 @@
 /**
- * Some add-ons register their CRDs when they start. Helm can return long before that: it does not wait for
- * the only operator of Cilium on a single node, and a ready operator only registers one kind per second. The Kubernetes
- * provider gives up on an unknown kind after 31 seconds.
+ * Waits for the CRDs that some add-ons only register when they start. Helm can return long before that: it does not
+ * wait for the only operator of Cilium on a single node, and a ready operator only registers one kind per second.
+ * Without this wait, Pulumi's Kubernetes provider gives up on an unknown kind after 31 seconds.
  */
 
 import { catalogue } from "../../catalogue/index.ts";

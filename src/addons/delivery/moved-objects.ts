@@ -1,6 +1,7 @@
 /**
- * Follows objects from one add-on to another. The name of a resource contains its add-on, so without an alias Pulumi
- * would apply the object under the new name, and then delete it under the old one.
+ * Finds the Kubernetes objects that move from one add-on to another, so that they get an alias. The name of a Pulumi
+ * resource contains its add-on, so without an alias Pulumi would apply the object under the new name, and then delete
+ * it under the old one.
  */
 
 import { groupOf } from "../../model/facts.ts";
@@ -53,7 +54,8 @@ export function movedObjects(
 }
 
 /**
- * Returns the alias for an object with a new version of its API, which is part of the type of its resource.
+ * Returns the Pulumi alias for an object whose API version has changed. It needs one, because the resource's type
+ * contains that version.
  * @param stored inputs of the deployed resource with the same name
  */
 export function formerApiVersion({ apiVersion, kind }: KubernetesObject, stored: Values = {}): { type: string }[] {
@@ -63,7 +65,7 @@ export function formerApiVersion({ apiVersion, kind }: KubernetesObject, stored:
 }
 
 /**
- * Returns another resource that still needs the object of a deleted one.
+ * Returns the name of another planned resource that manages the same Kubernetes object as a deleted resource.
  * @param live outputs of the deleted resource. Unlike its inputs, they only have a namespace if its kind has one
  */
 export function otherResourceOf(resource: string, live: KubernetesObject, planned: ByResource): string | undefined {
@@ -73,7 +75,10 @@ export function otherResourceOf(resource: string, live: KubernetesObject, planne
   return names.includes(resource) ? undefined : names[0];
 }
 
-/** Returns false for Helm releases, the objects that deliver a chart, and Secrets from secret keys. */
+/**
+ * Returns whether a resource is a plain Kubernetes object of an add-on. Helm releases, the objects that deliver a
+ * chart, and Secrets with values from the stack's secrets are not.
+ */
 export function isObjectResource(cluster: string, resource: string, inputs: object): inputs is KubernetesObject {
   const { kind, metadata } = inputs as Partial<KubernetesObject>;
   if (!kind || !metadata || !resource.startsWith(`${cluster}-`)) return false;

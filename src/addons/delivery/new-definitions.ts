@@ -1,6 +1,7 @@
 /**
- * Allows a custom resource to use a field that the same run adds to its CRD. In a preview, the provider would validate
- * the object against the old CRD in a server-side dry run. It skips that dry run for an object with an unknown value.
+ * Allows a custom resource to use a field that the same run adds to its CRD. In a preview, Pulumi's Kubernetes provider
+ * would validate the object against the old CRD in a server-side dry run. It skips that dry run for an object with an
+ * unknown value, so such an object gets an annotation whose value is unknown.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`Create`, `Update`).
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -28,14 +29,14 @@ export function inputsOfObject(object: KubernetesObject, addon: AddonPlan, platf
   return annotated(object, { "orrery/validated-after-crd-update": pulumi.runtime.unknownValue });
 }
 
-/** Returns whether the run changes an object, and can change its definition before that. */
+/** Returns whether the run changes an object, and may update the object's CRD first. */
 export function awaitsDefinition(object: KubernetesObject, addon: AddonPlan, platform: DeployedAddons): boolean {
   const { cluster, addons, stored } = platform;
   const storedOf = (owner: AddonPlan, each: KubernetesObject): Values | undefined =>
     stored.get(objectResourceName(cluster, owner, each));
   if (isBuiltIn(object) || hasSameContent(storedOf(addon, object), object)) return false;
   const group = groupOf(object.apiVersion);
-  // The loop also visits the add-ons that it adds.
+  // Visits the add-on and all that it waits for: the loop also reaches the entries that it adds to the set.
   const earlier = new Set([addon]);
   for (const each of earlier) {
     const isRedefined = [...each.objectsBefore, ...each.objects].some((other) => {

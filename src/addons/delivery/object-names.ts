@@ -17,7 +17,7 @@ export function isKeptNamespaceResource(name: string): boolean {
   return /-namespace-[^.]+\.kept$/.test(name);
 }
 
-/** Add-ons can share a Secret, so the name of its resource contains no add-on. */
+/** Returns the name of the resource for a Secret. It contains no add-on, because add-ons can share a Secret. */
 export function secretResourceName(cluster: string, { name, namespace }: Omit<ResourceContent, "kind">): string {
   return `${cluster}-secret-${namespace}-${name}`;
 }
@@ -27,7 +27,7 @@ export function secretResourceName(cluster: string, { name, namespace }: Omit<Re
  */
 export const partEndings: readonly string[] = ["-before", "-namespace", "-objects", "-values"];
 
-/** The object of a resource. A Helm release has no kind. */
+/** Identifies the Kubernetes object that a resource manages. A Helm release has no kind. */
 interface ResourceContent {
   kind?: string | undefined;
   name?: string | undefined;
@@ -46,7 +46,10 @@ export function addonOfResource(cluster: string, resource: string, content: Reso
   return splitResourceName(cluster, resource, kind).find(({ place }) => places.includes(place))?.addon;
 }
 
-/** Returns each way to read a name as `<cluster>-<add-on>-<kind>-<place>`. The resources of a chart have no place. */
+/**
+ * Returns each way to read a name as `<cluster>-<add-on>-<kind>-<place>`. The place is the object's name, with its
+ * namespace if that is not the add-on's. It is empty for the resources of a chart.
+ */
 export function splitResourceName(
   cluster: string,
   resource: string,

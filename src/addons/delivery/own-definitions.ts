@@ -30,15 +30,16 @@ export interface ChartInputs {
 
 interface DefinitionsContext {
   addons: readonly AddonPlan[];
-  /** Capabilities of other tools. @default none */
+  /** The stack file's `provided`: what other tools have installed, such as `crd:<group>`. @default none */
   provided?: readonly string[];
   /** Folder of the project. @default the current folder */
   folder?: string;
 }
 
 /**
- * A downgrade changes nothing, because older definitions would drop fields of the objects.
- * @returns warnings about the definitions that stay
+ * Applies the new chart's CRDs that belong to this add-on alone. A downgrade changes nothing, because older CRDs would
+ * drop fields of the objects.
+ * @returns warnings about the CRDs that are not updated
  * @throws Error with the output of kubectl
  */
 export async function updateOwnDefinitions(
@@ -62,7 +63,8 @@ export async function updateOwnDefinitions(
     const owner = ownerOf(definition, found !== undefined);
     return owner ? `they also belong to ${owner}` : found && obstacleIn(found, definition);
   };
-  // Helm omits the definitions of a dependency that the values disable.
+  // Helm omits the CRDs of a disabled subchart. So a missing CRD is only created if its API group is in use: by the top
+  // chart, or by an existing CRD of this add-on.
   const used = [...definitionsIn(archive, "top"), ...all.filter((each) => liveOf(each) && !reasonOf(each))];
   const groups = new Set(used.map(({ spec }) => spec?.group));
   const byReason = Map.groupBy(
@@ -78,7 +80,10 @@ export async function updateOwnDefinitions(
   });
 }
 
-/** Returns what the preview says about an upgrade. Only `up` asks the cluster whose definitions they are. */
+/**
+ * Returns the preview's notice about the CRDs of an upgrade. It cannot name their owners, because only `up` asks the
+ * cluster for those.
+ */
 export function ownDefinitionsNotice([before, after]: [ChartInputs, ChartInputs], folder: string): string | undefined {
   const { name, chart, version = "" } = after;
   if (before.chart === chart || entryOf(name)?.definitions) return undefined;
@@ -106,7 +111,8 @@ function plannedOwners(
   });
   return ({ metadata, spec: { group } = { group: "" } }, exists) => {
     if (provided.includes(`crd:${group}`)) return "another tool";
-    // Helm creates a missing one for whichever chart comes first.
+    // A CRD in another add-on's chart only counts if it already exists, because Helm creates a missing CRD for
+    // whichever chart comes first.
     const owner = others.find(
       ({ groups, inChart, applied }) =>
         groups.includes(group) ||
@@ -117,13 +123,13 @@ function plannedOwners(
 }
 
 function obstacleIn(live: LiveObject, { spec }: Definition): string | undefined {
-  // Matches Helm in Pulumi's provider, and Orrery. If a Pulumi program applies an object itself, the field manager has
-  // a suffix.
+  // Matches the field managers of Helm in Pulumi's Kubernetes provider, and of Orrery. If a Pulumi program applies an
+  // object itself, the field manager has a suffix and does not match.
   const isOwn = ({ manager }: { manager: string }): boolean => /^(pulumi-(resource-)?kubernetes|orrery)$/.test(manager);
   const { managedFields = [] } = live.metadata;
   const { release, application } = originOf(live);
   if (!managedFields.some(isOwn) || release || application) return "another tool has installed them";
-  // The list of versions, with all schemas, is one field.
+  // `spec.versions`, with all schemas, is a single managed field, so its manager shows who has changed the CRD.
   const other = managedFields.find((each) => !isOwn(each) && valueAt(each, ["fieldsV1", "f:spec", "f:versions"]));
   if (other) return `${other.manager} has changed them`;
   const stored = (valueAt(live, ["status", "storedVersions"]) ?? []) as string[];

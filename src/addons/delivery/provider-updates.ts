@@ -17,8 +17,8 @@ import { hasSameValues } from "./stored-inputs.ts";
 const attempt = "orrery/update-attempt";
 
 /**
- * Returns the inputs of a provider that the hook waits for; undefined for all other objects. It only adds annotations,
- * because Argo CD or Flux would revert a change to an annotation that is also in Git.
+ * Returns the inputs of a Cluster API provider that the hook waits for; undefined for all other objects. It only adds
+ * annotations, because Argo CD or Flux would revert a change to an annotation that is also in Git.
  * @param stored inputs of the deployed object
  * @param finished returns the version of the last successful `up`
  */

@@ -6,7 +6,10 @@ import { readNamespace } from "../../operations/observed/namespace-contents.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { recreationOf } from "../ownership/user-objects.ts";
 
-/** Creates a `beforeUpdate` hook for the namespaces of add-ons. The provider would force its labels on them. */
+/**
+ * Creates a `beforeUpdate` hook for the namespaces of add-ons. Without it, Pulumi would force the stack's labels on the
+ * new namespace.
+ */
 export function recreatedNamespaceHook(cluster: string, kubeconfig: pulumi.Output<string>): pulumi.ResourceHook {
   const configuration = kubeconfigFor(kubeconfig);
   return refusalHook("recreated-namespace", `${cluster}-recreated-namespace`, async (step) => {
@@ -24,7 +27,7 @@ export function recreatedNamespaceHook(cluster: string, kubeconfig: pulumi.Outpu
 
 /**
  * Returns whether a namespace has no labels or annotations. The API server records no field manager for such a
- * namespace, even if the stack has applied it.
+ * namespace, even if the stack has applied it, so the hook cannot tell who has created it.
  */
 function isBare({ metadata: { labels, annotations } }: KubernetesObject): boolean {
   return Object.keys({ ...labels, ...annotations }).length === 0;

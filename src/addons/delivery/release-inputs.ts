@@ -31,10 +31,10 @@ const versionPaths = new Map<string, PropertyKey[]>([
   ["OCIRepository", ["ref", "tag"]],
 ]);
 
-/** Returns the version of the chart that an object of an engine installs, or a Helm release with these outputs. */
+/** Returns the chart version in an object of Argo CD, Flux or Sveltos, or in the outputs of a Helm release. */
 export function chartVersionIn({ kind, spec, version }: Partial<KubernetesObject>): string | undefined {
   const path = versionPaths.get(kind ?? "");
   const found = kind === undefined ? version : path && valueAt(spec, path);
-  // The revision of an Application can also be a branch.
+  // The revision of an Application can also be a branch, so only a version number is returned.
   return typeof found === "string" && /^v?\d+\.\d+\.\d/.test(found) ? found : undefined;
 }

@@ -26,7 +26,8 @@ export interface ReleaseOptions {
 
 /**
  * Returns the options of the deployed `direct` releases, by add-on.
- * @param revisionOf only with `--refresh`. The provider's refresh misses added values, rollbacks and unfinished upgrades
+ * @param revisionOf returns Helm's latest revision of a release; only set with `--refresh`. Pulumi's own refresh misses
+ * added values, rollbacks and unfinished upgrades
  */
 export function releaseOptions(
   cluster: string,
@@ -75,7 +76,8 @@ function faultOf({ number, status, isByPulumi, content }: Revision, stored: Valu
   if (status !== "deployed") return `has the status ${status}`;
   if (!isByPulumi) return `was changed by another tool in revision ${number}`;
   const { config, manifest } = content();
-  // In a saved lab, Helm records can lack both values and manifest, and then there is nothing to compare.
+  // In a saved lab (Orrery's simulated site), Helm's records can lack both values and manifest. Then there is nothing
+  // to compare.
   return (config || manifest) && !hasSameValues(config, stored.values)
     ? "has other values than Orrery has deployed"
     : undefined;
@@ -86,7 +88,7 @@ function isEmpty(values: unknown): boolean {
 }
 
 /**
- * Adds `resetValues` to the ClusterProfiles among some objects whose values have become empty.
+ * Adds `resetValues` to each Sveltos ClusterProfile in `objects` whose chart values have become empty.
  * @param stored inputs of the deployed resources
  */
 export function withResetProfiles(

@@ -1,4 +1,6 @@
-/** Hooks that refuse changes to chart values that existing PVCs or a quorum of servers cannot follow. */
+/**
+ * Hooks that refuse changes to chart values that existing PVCs cannot follow, or that would cost servers their quorum.
+ */
 import type * as pulumi from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/index.ts";
 import { cli, needsRealCluster } from "../../config/command-name.ts";
@@ -12,8 +14,8 @@ import { partialDeletionHint } from "../plan/lost-volumes.ts";
 import { pauseStep, releaseIn } from "./release-inputs.ts";
 
 /**
- * Creates a `beforeUpdate` hook for Helm releases and for the objects by which engines install them. It rejects changes
- * of size or class for the volumes of a StatefulSet, because Helm would fail later.
+ * Creates a `beforeUpdate` hook for Helm releases and for the objects by which Argo CD, Flux or Sveltos install them.
+ * It rejects changes of size or class for the volumes of a StatefulSet, because Helm would fail later.
  * Source: github.com/kubernetes/kubernetes, pkg/apis/apps/validation/validation.go, `ValidateStatefulSetUpdate`:
  * `volumeClaimTemplates` cannot change. A StatefulSet that was deleted without its pods can be recreated with new ones.
  */
@@ -23,8 +25,8 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
     const { oldInputs, newInputs } = step;
     const [before, after] = [releaseIn(oldInputs), releaseIn(newInputs)];
     const addon = catalogue().find((entry) => entry.name === after.name);
-    // An import stores outputs without values. Only Pulumi's engine has the old inputs, so the preflight cannot compare
-    // them.
+    // Skip the check in the preflight (Orrery's prediction of the steps) if the old values are unknown. An import
+    // stores outputs without values, and only Pulumi's engine has the old inputs.
     if (step.early && Object.keys(before.values ?? {}).length === 0) return undefined;
     const valuesAt = (path: string) => [before, after].map(({ values }) => valueAt(values, path.split(".")));
     const path = addon?.claimValues?.find((each) => new Set(valuesAt(each)).size > 1);
@@ -41,7 +43,8 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
       const all = await readClaims(config, purpose, namespace);
       const isClass = /storageClass/.test(path);
       const isSmaller = bytesOf(String(wanted)) < bytesOf(String(size));
-      // An operator leaves its larger claims alone, and the add-on's check lists them.
+      // Allow a smaller size in an operator's claim template: the operator leaves its larger PVCs alone, and `up` lists
+      // them afterwards.
       if (isSmaller && path.includes("volumeClaimTemplate")) return undefined;
       const [keeps, reason] = isClass
         ? [keepsClass, `existing volumes keep their class; ${partialDeletionHint}`]
@@ -65,14 +68,16 @@ function isOfChart(claim: ClaimObject): boolean {
   return Boolean(release ?? application);
 }
 
-/** Kubernetes rejects another class for a claim of the chart. */
+/** Returns whether a PVC of the chart has another class than the wanted one. Kubernetes would reject that change. */
 function keepsClass(claim: ClaimObject, wanted: unknown): boolean {
   return isOfChart(claim) && claim.spec.storageClassName !== wanted;
 }
 
 /**
- * Kubernetes only accepts a smaller request that is above the capacity, as after a failed expansion.
- * Source: github.com/kubernetes/kubernetes, pkg/apis/core/validation/validation.go, `ValidatePersistentVolumeClaimUpdate`.
+ * Returns whether a PVC of the chart would have to shrink. Kubernetes only accepts a smaller request that is above the
+ * capacity, as after a failed expansion.
+ * Source: github.com/kubernetes/kubernetes, pkg/apis/core/validation/validation.go,
+ * `ValidatePersistentVolumeClaimUpdate`.
  */
 function cannotShrink(claim: ClaimObject, wanted: unknown): boolean {
   const requested = claim.spec.resources?.requests?.storage ?? "";
@@ -82,7 +87,10 @@ function cannotShrink(claim: ClaimObject, wanted: unknown): boolean {
   );
 }
 
-/** Helm resizes the PVCs that belong to the chart, but a PVC that an operator has created keeps its old size. */
+/**
+ * Returns whether a PVC would keep its old size. Helm resizes the PVCs of the chart, but not those that an operator has
+ * created.
+ */
 function keepsSize(claim: ClaimObject, wanted: unknown, size: unknown): boolean {
   return wanted !== undefined && !isOfChart(claim) && claim.spec.resources?.requests?.storage === size;
 }

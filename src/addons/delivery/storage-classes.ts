@@ -42,7 +42,8 @@ export function usedPoolsHook(name: string, kubeconfig: pulumi.Output<string>): 
     const change = `cannot remove ${[...new Set(removed.map((pool) => pool.name))].join(" and ")} from add-on ${after.name}`;
     const volumes = await readVolumes(config, change);
     const lost = volumes.filter((volume) => removed.some((pool) => isInPool(volume, pool)));
-    // Deleting such a PersistentVolume would leave its image in the pool.
+    // For a volume without a PVC, advise the policy Delete: deleting its PersistentVolume would leave its image in the
+    // pool.
     const retained = lost.every(({ isBound }) => isBound)
       ? ""
       : "; a retained volume has no claim left, and is erased if you set its reclaim policy to Delete";

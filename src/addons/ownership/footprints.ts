@@ -12,9 +12,9 @@ import { engineObjectsOf, ownedByGit } from "../delivery/engine-objects.ts";
 import { isKeptNamespace, levelLabel, namespacesOf } from "../plan/namespaces.ts";
 
 export interface Footprint {
-  /** Its name in `adopt`. */
+  /** The name under which the stack file's `adopt` lists it. */
   name: string;
-  /** Below `orrery:cluster`. */
+  /** Path of its settings below `orrery:cluster`, for messages. */
   path: string;
   delivery: DeliveryName;
   release?: PlannedRelease;
@@ -78,7 +78,7 @@ export function storedIds({ outputs }: StoredObjects): Set<string> {
 /** Returns the add-ons with a Helm release or objects that the state does not have, and only these parts. */
 export function newFootprints(addons: readonly AddonPlan[], facts: ClusterFacts, stored: StoredObjects): Footprint[] {
   const ids = storedIds(stored);
-  // The API server ignores the namespace of a kind that has none.
+  // Also look for the object without its namespace, because the API server drops that for a cluster-scoped kind.
   const isNew = (object: KubernetesObject): boolean =>
     !ids.has(idOfObject(object)) && !ids.has(idOfObject({ ...object, metadata: { name: object.metadata.name } }));
   const handed = engineObjectsOf(addons, facts);
@@ -95,7 +95,8 @@ export function newFootprints(addons: readonly AddonPlan[], facts: ClusterFacts,
     const isStored = isLeftToGit || ids.has(releaseId({ name, namespace: namespace.name }));
     const release = isStored ? undefined : releaseOf(addon);
     const hasNewParts = release !== undefined || objects.length > 0;
-    // A further add-on in a kept namespace can need another level.
+    // Check the namespace if it is new, or if new parts go into a namespace with `keepNamespace`, because they can need
+    // another Pod Security level.
     const isOpen = isNew(objectOf("v1", "Namespace", namespace.name)) || (hasNewParts && addon.keepNamespace);
     const place = isOpen ? namespaceOf(addon, addons) : undefined;
     if (!hasNewParts && !place) return [];

@@ -1,5 +1,5 @@
 /**
- * Recognizes the stack's objects without its state, by marks that all releases of Orrery have left.
+ * Recognizes the stack's objects without its state, by marks that all versions of Orrery have left.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`fieldManagerName`), and
  * provider/pkg/version/version.go (the user agent, from which the API server derives the field manager of Helm's
  * records).
@@ -65,16 +65,18 @@ export class Owners {
     const { name, annotations = {} } = object.metadata;
     const release = releaseIdOf(object);
     if (this.hasOwnMark(object) || (release !== undefined && this.ownsRelease(release))) return true;
-    // A restore creates a volume or a database before its add-on.
+    // A restored volume or database is the stack's: a restore creates it before its add-on is installed.
     if (restoredAnnotation in annotations && this.delivererOf(object) === undefined) return true;
-    // A removed add-on or an interrupted move leaves objects without records.
+    // A removed add-on or an interrupted change of delivery leaves objects without a Helm release. They are the stack's
+    // if it plans that release and the Helm CLI has not written them.
     const isOrphan = !this.inventory.releases.some((each) => releaseId(each) === release);
     const isPlanned = this.known.planned.some((each) => releaseId(each) === release);
     if (isOrphan && isPlanned && !managersOf(object).includes("helm")) return true;
     const isOfOwnRook = isFromRook(object) && this.ownsRelease("rook-ceph/rook-ceph");
     if (isOfOwnRook && isOrphan && this.delivererOf(object) === undefined) return true;
 
-    // Argo CD, Flux or Sveltos can apply the rendered files before `up` runs.
+    // Argo CD, Flux or Sveltos can apply the files of `render` before `up` runs. The objects that they create from
+    // those files are the stack's too.
     const { application, kustomization } = originOf(object);
     return this.ownDeliverers.some((deliverer) => {
       const [own, charts] = [deliverer.metadata.name, chartsOf(deliverer)];

@@ -15,7 +15,9 @@ import { releaseId, type StoredObjects, storedIds } from "./footprints.ts";
 
 const workloadKinds = ["CronJob", "DaemonSet", "Deployment", "StatefulSet"];
 
-/** Kubernetes creates the first two in each namespace, and `render` writes the last. */
+/**
+ * Objects that are never the user's. Kubernetes creates the first two in each namespace, and `render` writes the last.
+ */
 const standardObjects = ["ConfigMap kube-root-ca.crt", "ServiceAccount default", "ConfigMap rendered-cluster"];
 
 /** Keys that encrypt an add-on's data. They leave the state before their namespace does, but stay in the cluster. */
@@ -46,7 +48,7 @@ export function namespaceDeletionProblem(
   const found = userObjectsIn(contents, stored);
   const recreated = recreationOf(contents);
   if (found.length === 0 && !recreated) return undefined;
-  // Other resources are the manifests of an add-on.
+  // A namespace with another resource name comes from an add-on's `manifests`, to which `keepNamespace` does not apply.
   const keep = urn.endsWith(`::${cluster}-namespace-${namespace}`)
     ? "restore its add-on with `keepNamespace: true`, run `up`, and then remove the add-on"
     : `run ${cli("pulumi")} state delete '${urn}' --target-dependents`;
@@ -69,7 +71,8 @@ export function recreationOf({ live, deliverers }: NamespaceContents): string | 
 export function userObjectsIn({ namespace, objects, deliverers }: NamespaceContents, stored: StoredObjects): string[] {
   const ids = storedIds(stored);
   const rendered = deliverers.filter((each) => originOf(each, deliverers).kind === "orrery");
-  // After a failed run, the state can have the namespace without its add-on.
+  // Collect the add-ons' names from several sources, because after a failed run the state can have the namespace
+  // without its add-on.
   const addons = [
     ...stored.addons,
     ...[...ids].flatMap((id) => (id.startsWith(`${namespace}/`) ? id.slice(namespace.length + 1) : [])),
@@ -93,7 +96,10 @@ export function userObjectsIn({ namespace, objects, deliverers }: NamespaceConte
   return [...new Set(names)].sort();
 }
 
-/** Returns whether the object's fate depends on something else, such as its owner. */
+/**
+ * Returns whether an object needs no check of its own: it is derived from another object, is being deleted, or is a
+ * Helm hook, a PVC or a standard object.
+ */
 function isIgnored(object: LiveObject): boolean {
   const { deletionTimestamp, annotations = {} } = object.metadata;
   return (
@@ -115,17 +121,18 @@ function isOfUser(object: LiveObject, { ids, deliverers, addons, local }: OwnPar
     return !addons.some((name) => isOfAddon(origin, { name }));
 
   const isAddon = (text = ""): boolean => addons.some((name) => `${text.toLowerCase()}-`.startsWith(`${name}-`));
-  // The jobs of some charts create Secrets with kubectl.
+  // The jobs of some charts create Secrets with kubectl. Their labels show that they belong to an add-on.
   if (isAddon(labels["app.kubernetes.io/managed-by"])) return false;
   if (local.includes(labels["app.kubernetes.io/instance"] ?? "")) return false;
   if (origin.tool) return true;
-  // The controller manager writes the status of all workloads.
+  // Ignore the controller manager, because it writes the status of all workloads, including the user's.
   const managers = managersOf(object).filter((manager) => manager !== "kube-controller-manager");
-  // Detects another Pulumi program: the field manager of its server-side apply has a suffix, unlike that of the
-  // provider's Helm releases.
+  // Detects another Pulumi program: the field manager of its server-side apply has a suffix, unlike that of Pulumi's
+  // Helm releases.
   const isApplied = managers.some((manager) => manager.startsWith("pulumi-kubernetes-"));
   if (isApplied && !retainedKeys.includes(titleOf(object))) return true;
-  // Controllers leave many Secrets and custom objects without an owner, but few workloads.
+  // Of the remaining objects, only workloads count as the user's, because controllers leave many Secrets and custom
+  // objects without an owner, but few workloads.
   const isController = (manager: string): boolean => isAddon(manager) || /manager|operator|controller/.test(manager);
   const isHelper = isAddon(object.metadata.name) || object.metadata.name.endsWith("-manager");
   return workloadKinds.includes(object.kind) && !isHelper && !managers.some(isController);

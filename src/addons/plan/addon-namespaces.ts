@@ -39,7 +39,10 @@ export function withNamespaces(
 
 function moved(addon: Addon, name: string): Addon {
   const { namespace, values, objects, objectsBefore, secrets, provides } = addon;
-  /** @param parent the only key below which `namespace` moves. @default any */
+  /**
+   * Replaces the old namespace in Service names and in `namespace` fields.
+   * @param parent if set, only a `namespace` directly below this key is replaced
+   */
   const move = <T>(value: T, parent?: string, key?: string): T => {
     if (typeof value === "string") return value.replaceAll(`.${namespace.name}.svc`, `.${name}.svc`) as T;
     if (Array.isArray(value)) return value.map((each) => move(each, parent)) as T;
@@ -59,12 +62,18 @@ function moved(addon: Addon, name: string): Addon {
   };
 }
 
-/** Talos exempts kube-system from pod security, and enforces `baseline` in other namespaces. */
+/**
+ * Returns the add-on's namespace under another name, with its Pod Security level. Talos exempts kube-system, and
+ * enforces `baseline` in other namespaces.
+ */
 function namespaceAt({ namespace }: Addon, name: string): Addon["namespace"] {
   return name === "kube-system" ? { name } : { podSecurity: "baseline", ...namespace, name };
 }
 
-/** Returns the catalogue with the namespaces in which its add-ons are deployed, for the guards of their data. */
+/**
+ * Returns the catalogue with the namespaces in which its add-ons are deployed, so that the checks against data loss
+ * look in the right place.
+ */
 export function withDeployedNamespaces(catalogue: readonly Addon[], namespaceOf: Deployed["namespaceOf"]): Addon[] {
   return catalogue.map((addon) => {
     const name = addon.movable ? namespaceOf?.(addon.name) : undefined;
@@ -96,7 +105,7 @@ function gatewayProblems({ addons }: Config, wanted: string): Problem[] {
     if (part !== "settings") return [];
     const beside = (...keys: string[]) => pathOf([...path.slice(0, -1), ...keys]);
     const [listener, serverName] = [beside("sectionName"), beside("originRequest", "originServerName")];
-    // Challenges of ACME use the listener without TLS.
+    // cert-manager needs no listener name, because ACME challenges use the listener without TLS.
     const isRoute = addon !== "cert-manager" && path.slice(-2).join() === "gateway,namespace" && leaf === wanted;
     const isTunnel = addon === "cloudflared" && new RegExp(`^https://[^/.]+\\.${wanted}\\.svc`).test(String(leaf));
     return [
@@ -143,7 +152,7 @@ interface Installer {
 
 /**
  * Returns the namespaces of deployed add-ons, from the outputs of the resources that install them. An add-on without a
- * chart has a workload of its name.
+ * chart is found by the workload that has its name.
  */
 export function deployedNamespaces(resources: readonly Installer[]): Map<string, string> {
   return new Map(

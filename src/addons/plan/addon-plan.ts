@@ -39,7 +39,8 @@ export type { AddonPlan } from "../addon.ts";
 /**
  * Plans a cluster's add-ons with their values and their order.
  * @param known the catalogue; tests use another one
- * @param target of the add-ons; for a Git repository, the engine can already be installed by another tool
+ * @param target where the add-ons go. For a Git repository, a missing Argo CD, Flux or Sveltos is no problem, because
+ * another tool can have installed it
  * @returns the add-ons in the order in which they are applied, and all problems with paths below `orrery:cluster`. Do
  * not use the add-ons if there are problems
  */
@@ -51,7 +52,8 @@ export function planAddons(
 ): { addons: AddonPlan[]; problems: Problem[] } {
   const facts = withOverrides(cluster, config);
   const isDownstream = Boolean(facts.clusterApi);
-  // The values of another version are compared with the chart itself, after its download.
+  // The catalogue's list of value keys only fits certain chart versions. For other versions, the values are compared
+  // with the chart itself, after its download.
   const hasKnownKeys = (addon: Addon): boolean =>
     !isOtherVersion(addon, facts) && hasListedKeys(addon, selectVersion(addon, facts).version, facts);
   const versioned = known.map((addon) =>
@@ -68,20 +70,20 @@ export function planAddons(
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
   problems.push(...ownershipProblems(config, chosen), ...providedNameProblems(config, known, selected, facts));
-  // A custom add-on can install the network plugin that `provided` names.
+  // If a custom add-on installs the network plugin that `provided` names, `cni` does not count as another tool's.
   const hasOwnPlugin = selected.some(
     ({ addon }) => !known.some(({ name }) => name === addon.name) && addon.provides?.(facts, {}).includes("cni"),
   );
   const external = config.provided.filter((capability) => capability !== "cni" || !hasOwnPlugin);
   const { dependencies, providers, problems: unmet } = dependenciesOf(selected, entries, facts, external, invalid);
   const deliveries = { selected, facts, providers };
-  // A delivery has the same name as its engine.
+  // A delivery has the same name as the add-on that installs its engine: argocd, flux or sveltos.
   const hasEngine = (delivery: string): boolean =>
     invalid.some(({ name }) => name === delivery) || external.includes(`delivery:${delivery}`);
   if (target === "cluster") unmet.push(...missingEngines(deliveries, hasEngine));
   problems.push(...undeliverable(deliveries), ...dnsDomainProblems(facts, selected, known));
   unmet.push(...unavailableServices(selected, entries, config.provided, invalid, facts));
-  // An unknown name can be a typo of an add-on that provides the missing capabilities.
+  // Unmet needs are not reported beside an unknown add-on name, which can be a typo of the add-on that would meet them.
   if (!hasUnknown) problems.push(...unmet);
   const configured = Object.fromEntries(selected.map(({ addon, settings }) => [addon.name, settings]));
   for (const one of selected) problems.push(...settingsProblems(one, facts, configured));
@@ -143,7 +145,7 @@ export function planAddons(
   const needsAddon = (object: KubernetesObject): boolean =>
     !external.includes(`crd:${groupOf(object.apiVersion)}`) && ownDefinerOf(object, config) === undefined;
   for (const addon of addons) {
-    // An add-on with unmet needs reports those; the missing add-on would also define the kinds.
+    // Skip an add-on that already reports unmet needs, because the missing add-on would also define these kinds.
     if (incomplete.has(`addons.${addon.name}`)) continue;
     if (addon.objectsBefore.length > 0) {
       const others = kindsOf(chosen.filter(({ name }) => name !== addon.name));
@@ -160,7 +162,7 @@ export function planAddons(
   return { addons: withCephDrivers(addons, config, facts), problems };
 }
 
-/** @param cycle each add-on waits for the next one */
+/** Suggests how to break a dependency cycle. @param cycle names in which each add-on waits for the next one */
 function cycleHint(cycle: readonly string[], config: ClusterConfig): string {
   const edits = cycle.slice(0, -1).flatMap((name, index) => {
     const { after, manifests } = detailsOf(config, name);

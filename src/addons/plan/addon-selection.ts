@@ -23,7 +23,7 @@ export interface Selected {
   timeoutSeconds?: number;
 }
 
-/** Popular software that the catalogue does not have, by the add-ons with the same purpose. */
+/** Popular software that the catalogue does not have, by the catalogue add-on that a hint suggests instead. */
 const alternatives: Record<string, string[]> = {
   cilium: ["calico", "canal", "flannel", "kube-proxy", "kube-vip", "metallb", "weave"],
   "ingress-nginx": ["contour", "haproxy", "haproxy-ingress", "kong", "nginx-ingress", "traefik"],
@@ -46,7 +46,7 @@ export function selectAddons(config: ClusterConfig, catalogue: readonly Addon[])
       (each) => alternatives[each]?.includes(name) && names.includes(each),
     );
     const hint = instead.length > 0 ? `use ${either(instead)} instead` : suggestion(name, names);
-    // If there is a suggestion, the full list would only hide it.
+    // List all add-ons only if there is no suggestion, which the long list would hide.
     const help = hint === undefined ? { allowed: either(names) } : { hint };
     return { path: `addons.${name}`, message: "no such add-on in the catalogue", ...help };
   });
@@ -112,7 +112,7 @@ export function isChosen(addon: Addon, config: Pick<ClusterConfig, "addons" | "l
   );
 }
 
-/** Suggests the value from the add-on's example for a missing setting, or one of another type. */
+/** Suggests the value from the add-on's example for a setting that is missing, or that should be a map. */
 function exampleFor({ example }: Addon, { path, message }: Problem): string | undefined {
   const value = valueAt(example, path.split("."));
   if (value === undefined || !["is missing", "must be keys and values"].includes(message)) return undefined;

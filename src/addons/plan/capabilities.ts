@@ -49,7 +49,7 @@ export function dependenciesOf(
           : unknownNameProblem(`addons.${addon.name}.settings.${need.namedBy}`, need, choices),
       );
     }
-    // An add-on depends on its delivery engine, if that is one of the add-ons.
+    // An add-on depends on the engine that delivers it (Argo CD, Flux or Sveltos), if that is one of the add-ons.
     for (const capability of [...(addon.after ?? []), `delivery:${delivery}`]) {
       for (const name of providers.get(capability) ?? []) {
         // An engine does not depend on the add-ons that it delivers.
@@ -94,8 +94,8 @@ function orderIfPossible(
 }
 
 /**
- * Orders add-ons whose Secrets are created in the cluster after the add-on that creates them, except those that it
- * depends on itself: they start without their Secrets.
+ * Makes add-ons with `existingSecrets` wait for `secretStore`, the External Secrets add-on, which may create their
+ * Secrets. The add-ons that the store itself depends on cannot wait, and start without their Secrets.
  */
 function orderAfterSecretStore(
   dependencies: Map<string, string[]>,
@@ -195,7 +195,8 @@ function providersOf(selected: readonly Selected[], facts: ClusterFacts): Map<st
 
 function conflictingProviders(providers: ReadonlyMap<string, string[]>, selected: readonly Selected[]): Problem[] {
   const isEarly = (name: string): boolean => selected.some(({ addon }) => addon.name === name && addon.beforeNetwork);
-  // CRDs can be installed before the network, and their operator after it.
+  // Two add-ons may provide the same API group if one installs the CRDs before the network, and the other their
+  // operator after it.
   const isSplit = (capability: string, names: string[]): boolean =>
     kindOf(capability) === "crd" &&
     names.length === 2 &&

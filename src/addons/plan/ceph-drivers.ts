@@ -12,7 +12,8 @@ import { withContent } from "./addon-content.ts";
 const rook = "rook-ceph";
 
 /**
- * Adds no drivers if a custom add-on has them, or if the stack file sets `allowBreaking` to leave them to another tool.
+ * Moves the driver settings from the values of Rook's chart into objects for the drivers. Adds no drivers if a custom
+ * add-on has them, or if the stack file sets `allowBreaking` to leave them to another tool.
  */
 export function withCephDrivers(addons: AddonPlan[], config: ClusterConfig, facts: ClusterFacts): AddonPlan[] {
   const lacksDrivers = addons.some(({ name, version }) => name === rook && inRange(version, withoutDrivers));

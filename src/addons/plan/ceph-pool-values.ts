@@ -67,6 +67,7 @@ export function isInPool(
   const { pool: blockPool, dataPool, fsName } = attributes ?? {};
   if (!blockPool && !fsName) return storageClass !== undefined && storageClass === pool.storageClass?.name;
   const used = pool.parameter === "pool" ? [blockPool, dataPool] : [fsName];
-  // A driver without the prefix of Rook's namespace belongs to another Ceph cluster.
+  // Only Rook's drivers count. Their names begin with its namespace, and a driver without such a prefix belongs to
+  // another Ceph cluster.
   return /\.(rbd|cephfs|nfs)\.csi\.ceph\.com$/.test(driver) && used.includes(pool.value);
 }

@@ -11,7 +11,10 @@ import type { AddonPlan, ClusterFacts, Values } from "../addon.ts";
 import { osdNodes } from "../ceph-requests.ts";
 import { mergeValues } from "../merge.ts";
 
-/** Below this, the defaults leave a VM with an OSD and a monitor almost nothing for applications. */
+/**
+ * Memory below which a VM counts as small: with the charts' requests, an OSD and a monitor would leave almost nothing
+ * for applications.
+ */
 const roomyMiB = 12_288;
 
 /**
@@ -42,7 +45,8 @@ export function withCephSizes(
     const applies = stored
       ? isPartOf(value, valueAt(stored.values, [section, key]))
       : !config.adopt?.includes(addon.name);
-    // `render` reads no state.
+    // An add-on that only Git manages is never reduced, because `render` reads no state and cannot tell whether it is
+    // new.
     if (!applies || addon.fromGit) return addon;
     const add = <T extends { values: Values }>(content: T): T => ({
       ...content,
@@ -81,7 +85,10 @@ function usesCephfs(addons: readonly AddonPlan[], { machine }: ClusterConfig): b
   );
 }
 
-/** Returns whether stored values have all keys of a default, which the stack file can have overridden. */
+/**
+ * Returns whether the deployed values already have a reduced setting. For a map, only the keys are compared, because
+ * the stack file can have overridden their values.
+ */
 function isPartOf(value: unknown, stored: unknown): boolean {
   if (typeof value !== "object") return value === stored;
   return leavesOf(value).every(({ path }) => valueAt(stored, path) !== undefined);

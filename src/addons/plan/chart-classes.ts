@@ -1,4 +1,7 @@
-/** Storage classes in chart values. Pure functions, which plans use before the Pulumi SDK is loaded. */
+/**
+ * Reads and compares the storage classes in chart values. Pure functions, which planning uses before the Pulumi SDK is
+ * loaded.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Addon, Values } from "../addon.ts";
 import { cephPoolKeys, cephPoolsIn } from "./ceph-pool-values.ts";
@@ -30,7 +33,7 @@ export function newlyRetained(
 function classesIn(values: unknown): [name: string, content: Values][] {
   const others = Object.entries(Object(values)).flatMap(([key, value]) => {
     if (cephPoolKeys.includes(key)) return [];
-    // The chart of proxmox-csi lists its classes here, and has this default.
+    // The chart of proxmox-csi lists its classes in `storageClass`, and defaults their policy to Delete.
     const isList = key === "storageClass" && Array.isArray(value);
     return [isList ? value.map((entry) => (entry?.storage ? { reclaimPolicy: "Delete", ...entry } : entry)) : value];
   });

@@ -1,5 +1,5 @@
 /**
- * CloudNativePG refuses smaller volumes for an existing database.
+ * Reports smaller volumes for an existing database during planning, because CloudNativePG refuses them.
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.0: internal/webhook/v1/cluster_webhook.go.
  */
 import { type Problem, problemIf } from "../../config/problems.ts";

@@ -1,4 +1,7 @@
-/** Finds add-ons that cannot use their delivery. The rules are in one place, so that no hint advises what another refuses. */
+/**
+ * Finds add-ons that cannot use their delivery, the tool that installs them: Pulumi (`direct`), or one of the engines
+ * Argo CD, Flux and Sveltos. The rules are in one place, so that no hint advises what another rule refuses.
+ */
 
 import { secretReferences } from "../../config/plain-secrets.ts";
 import { toEnable } from "../../config/problems.ts";
@@ -18,7 +21,10 @@ export function isByGit({ delivery }: Selected, { providers }: Deliveries): bool
   return providers.has(`git:${delivery}`);
 }
 
-/** @param available deliveries whose engines exist, although no valid add-on provides them */
+/**
+ * Reports add-ons whose engine is not installed.
+ * @param available returns whether an engine exists although no valid add-on provides it
+ */
 export function missingEngines(all: Deliveries, available: (delivery: string) => boolean): Problem[] {
   return all.selected.flatMap((one): Problem | [] => {
     const { addon, delivery } = one;
@@ -50,7 +56,7 @@ export function undeliverable(all: Deliveries): Problem[] {
     }));
     const reason = addon.undeliverable?.(all.facts);
     if (reason === undefined) return problems;
-    // Pulumi installs nothing in downstream clusters.
+    // The hint cannot advise `direct` for a downstream cluster, because Pulumi installs nothing there.
     const hint = all.facts.clusterApi ? "use another release" : directHint(one, all);
     return [{ path: `addons.${addon.name}`, message: `cannot be installed by ${delivery}: ${reason}`, hint }];
   });
@@ -83,20 +89,20 @@ function referencesOf({ addon, values }: Selected, { facts }: Deliveries): strin
   return facts.clusterApi ? [] : [...secretReferences(values, ["addons", addon.name, "values"]).values()];
 }
 
-/** Returns the providers of each capability that must exist before an add-on. */
+/** Returns the add-ons that provide each capability, such as `cni`, that this add-on needs before it is applied. */
 function needsOf({ addon, settings }: Selected, { selected, facts, providers }: Deliveries): Selected[][] {
   return (addon.needs?.(facts, settings) ?? [])
     .filter(({ anytime }) => !anytime)
     .map(({ capability }) => selected.filter((other) => providers.get(capability)?.includes(other.addon.name)));
 }
 
-/** Returns one provider for each need that only add-ons from Git meet. */
+/** Returns one providing add-on for each need that is only met by add-ons that Git alone manages. */
 function gitNeeds(one: Selected, all: Deliveries): Selected[] {
   const unmet = needsOf(one, all).filter((providers) => providers.every((other) => isByGit(other, all)));
   return [...new Set(unmet.flatMap((providers) => providers.slice(0, 1)))];
 }
 
-/** Names all add-ons that must change their delivery before Pulumi can apply one. */
+/** Returns the hint to set `direct` for an add-on, and for all add-ons from Git that it needs. */
 function directHint(one: Selected, all: Deliveries): string {
   const moved = new Set([one]);
   for (const each of moved) for (const needed of gitNeeds(each, all)) moved.add(needed);

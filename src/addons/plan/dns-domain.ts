@@ -1,4 +1,4 @@
-/** Add-ons in a cluster whose DNS domain is not cluster.local, which many charts assume. */
+/** Configures and checks the add-ons of a cluster whose DNS domain is not cluster.local, which many charts assume. */
 import { toEnable } from "../../config/problems.ts";
 import { defaultDnsDomain } from "../../model/facts.ts";
 import type { Addon, ClusterFacts, Problem, Values } from "../addon.ts";
@@ -14,7 +14,10 @@ const domainValues: Readonly<Record<string, readonly string[]>> = {
   spegel: ["clusterDomain"],
 };
 
-/** Add-ons that only call the Kubernetes API, nodes, or servers that their settings name. */
+/**
+ * Add-ons that work with any domain, because they only call the Kubernetes API, nodes, or servers that their settings
+ * name.
+ */
 const independent = new Set([
   ..."cert-manager cloudflared external-secrets gateway-api ingress-nginx intel-device-plugins".split(" "),
   ..."external-dns-cloudflare external-dns-pihole external-dns-powerdns kubelet-csr-approver login-roles".split(" "),
@@ -39,7 +42,8 @@ export function dnsDomainProblems(
   catalogue: readonly Addon[],
 ): Problem[] {
   if (!facts.dnsDomain || selected.some(({ addon }) => addon.name === "coredns")) return [];
-  // A template also serves clusters with other domains.
+  // An add-on that Sveltos delivers cannot be given the domain, because its template also serves clusters with other
+  // domains.
   const follows = ({ addon, delivery }: Selected) =>
     independent.has(addon.name) || (!deliveryNamed(delivery).templates && dnsDomainValues(facts, addon).length > 0);
   return selected

@@ -1,4 +1,7 @@
-/** Finds the edits of a stack file that provide a missing capability. Orrery prints them, and never applies them. */
+/**
+ * Finds the edits of a stack file that provide a capability that an add-on needs, such as a default storage class.
+ * Orrery prints them, and never applies them.
+ */
 import type { Edit } from "../../config/problems.ts";
 import type { Addon, ClusterFacts } from "../addon.ts";
 
@@ -21,7 +24,8 @@ export function editsFor(capability: string, choices: Choices): Edit[] {
   });
   if (switches.length > 0) return switches;
   const candidates = rest.filter((addon) => providesByDefault(addon, capability, facts) || switchOf(addon, capability));
-  // A driver that needs credentials only works with a system that the user might not have.
+  // Among several candidates, skip those that need credentials: they only work with a system that the user might not
+  // have.
   const isSelfContained = (addon: Addon) => !addon.secrets?.(facts, defaultsOf(addon)).length;
   return candidates
     .filter((addon) => defaultsOf(addon) && (candidates.length === 1 || isSelfContained(addon)))
@@ -56,7 +60,10 @@ function providesByDefault(addon: Addon, capability: string, facts: ClusterFacts
   return defaults !== undefined && addon.provides?.(facts, defaults).includes(capability) === true;
 }
 
-/** Returns the setting that makes an add-on provide a capability, unless it is in one of the user's lists. */
+/**
+ * Returns the setting that makes an add-on provide a capability, unless it is inside a list, such as
+ * `storageClasses[0].default`.
+ */
 function switchOf({ name, providesWith }: Addon, capability: string): Edit["set"] | undefined {
   const setting = providesWith?.[capability];
   return setting && !setting.includes("[") ? { [`addons.${name}.settings.${setting}`]: true } : undefined;

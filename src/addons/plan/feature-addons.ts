@@ -2,11 +2,17 @@ import { featureParts } from "../../features.ts";
 import type { Chart, ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../addon.ts";
 import type { Delivery } from "../delivery/delivery.ts";
 
-/** A feature's additions to all add-ons. Its own add-ons are the files in its folder `addons`. */
+/**
+ * The additions that a feature (a folder in src/features) makes to all add-ons. The feature's own add-ons are the files
+ * in its folder `addons`.
+ */
 export interface Addons {
   /** The charts that it installs without an add-on. */
   charts?: readonly HelperChart[];
-  /** Returns the objects of any add-on or template, changed or with further ones. @param settings of all add-ons */
+  /**
+   * Changes or extends the objects of an add-on or of its Sveltos template, and returns the result.
+   * @param settings of all add-ons
+   */
   objects?(objects: KubernetesObject[], facts: ClusterFacts, settings: Readonly<Values>): KubernetesObject[];
   /** Returns the Secrets that the changed objects need. */
   secrets?(objects: KubernetesObject[], settings: Readonly<Values>): ExpectedSecret[];
@@ -19,7 +25,9 @@ export interface Addons {
  * needs it.
  */
 export interface HelperChart {
-  /** With its default version. A release can name another one under the name of the chart. */
+  /**
+   * The chart with its default version. A release in `orrery:shared` can set another version under the chart's name.
+   */
   chart: Chart;
   /** Returns the name of its Helm release for a managed cluster. */
   releaseName(cluster: string): string;

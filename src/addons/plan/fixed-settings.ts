@@ -13,8 +13,8 @@ import { shrunkDatabases } from "./database-sizes.ts";
 import { namespacesOf } from "./namespaces.ts";
 
 /**
- * Returns settings that existing data depends on, and that differ from the deployed add-ons. They are reported in the
- * plan, because nodes change before the charts.
+ * Returns settings that existing data depends on, and that differ from the deployed add-ons. Planning reports them,
+ * because a hook on the chart would only run after the nodes have been changed.
  */
 export function dataProblems(deployed: Deployed, addons: readonly AddonPlan[]): Problem[] {
   return [
@@ -44,7 +44,10 @@ function sharedNamespaces({ urns }: Deployed, addons: readonly AddonPlan[]): Pro
   );
 }
 
-/** The known values of a deployed add-on. */
+/**
+ * The sources for the values of a deployed add-on: the `record` that Orrery stored in the outputs of `PlatformAddons`
+ * when it deployed the add-on, and the chart's resource in the state.
+ */
 export interface DeployedAddon {
   record?: AddonRecord;
   chart?: Pick<DeployedChart, "values" | "resource">;
@@ -63,7 +66,10 @@ export function fixedSettingProblems(addon: AddonPlan, deployed: DeployedAddon):
   );
 }
 
-/** Returns the `fixedSettings` that have no record, and that the stack file has taken over from a manual edit. */
+/**
+ * Warns about `fixedSettings` whose deployed value Orrery has not stored, and whose value in the stack file matches
+ * another tool's edit in the cluster.
+ */
 export function unprovenSettingWarnings(addon: AddonPlan, deployed: DeployedAddon): string[] {
   return comparedSettings(addon, deployed).flatMap(({ path, reason, isSame, editedIn }) =>
     isSame && editedIn
@@ -108,11 +114,13 @@ function valueProblems(deployed: Deployed, addons: readonly AddonPlan[]): Proble
         names.map((each) => `storage class ${each}`),
       ),
     ];
-    // With the same delivery, hooks check or prepare these changes.
+    // Refuse these changes together with a change of delivery, because the hooks that check or prepare them only run if
+    // the delivery stays the same.
     const [part] = chart && chart.delivery !== delivery ? parts() : [];
     return [
       ...fixedSettingProblems(addon, { record: deployed.records?.().addons[name], chart }),
-      // The hook for the quorum only sees updates.
+      // Refuse fewer servers here if the state has lost the chart's resource. Pulumi then creates it again, and the
+      // hook that protects the quorum only runs for updates.
       ...problemIf(chart?.isDropped && hasFewerVoters(), {
         path: `addons.${name}`,
         message: `cannot get a smaller ${voters?.value} while it is installed again, because its servers could lose their quorum`,

@@ -84,7 +84,7 @@ function spreadCeph(planned: Values, context: Context): Values {
   const stored: CephValues | undefined = chart && (chart.values ?? planned);
   const own = (valueAt(config.addons, [ceph, "values"]) ?? {}) as CephValues;
   const nodes = [...new Set(osdNodes(facts, values))];
-  // A pool that is spread over zones does not use the OSDs of a node without one.
+  // A new pool is only spread if all OSD nodes have a zone, because it would not use the OSDs of a node without one.
   const hasZones = nodes.every(zoneOf);
   const zones = new Set(nodes.flatMap((node) => zoneOf(node) ?? [])).size;
   const [storedPools, ownPools] = [poolsIn(stored), poolsIn(own)];
@@ -97,7 +97,7 @@ function spreadCeph(planned: Values, context: Context): Values {
     const isSpread = usesZones(had, context) && (had || (fits && copies > 1));
     for (const pool of pools) {
       if (isSpread) pool.failureDomain = "zone";
-      // Without this field, Rook ignores another failure domain of an existing pool.
+      // Without `enableCrushUpdates`, Rook ignores another failure domain of an existing pool.
       if (config.spreadDataOver)
         Object.assign(pool, { failureDomain: isSpread ? "zone" : "host", enableCrushUpdates: true });
     }
@@ -114,8 +114,9 @@ function spreadCeph(planned: Values, context: Context): Values {
 }
 
 /**
- * Reports a pool that can have all its replicas on one host. If each host has fewer nodes than the pool has replicas,
- * losing a host can stop the pool, but loses no data.
+ * Reports a pool that can have all its replicas on one host, as a risk that the user must fix or accept in the stack
+ * file. If each host has fewer nodes than the pool has replicas, losing a host can stop the pool, but loses no data, so
+ * nothing is reported.
  */
 function oneHostDecisions(pool: string, copies: number, nodes: NodePlan[], { config, deployed }: Context): Decision[] {
   const name = "replicas-on-one-host";

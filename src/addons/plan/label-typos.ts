@@ -7,7 +7,8 @@ import { describeSetting } from "../../model/answers.ts";
 import type { Addon } from "../addon.ts";
 
 /**
- * Returns labels that differ from a selecting one by a typo, or that have the name of an add-on that another label selects.
+ * Reports labels that are a typo of a label that selects an add-on, and labels that are named after an add-on which a
+ * different label selects.
  * @param unselected add-ons that the stack file neither enables nor disables
  */
 export function labelTypos(
@@ -54,7 +55,10 @@ function selectorsOf({ selectedBy = [] }: Addon): [string, string][] {
   return selectedBy.flatMap((set) => Object.entries(set));
 }
 
-/** Accepts other case and separators, and in longer words one wrong letter or two swapped ones. */
+/**
+ * Returns whether a word looks like a typo: it differs in case or separators, or, if it is longer, by one wrong letter
+ * or two swapped letters.
+ */
 function isTypo(found: string, wanted: string): boolean {
   const [one = "", other = ""] = [found, wanted].map((word) => word.toLowerCase().replace(/[-_.]/g, ""));
   if (other.length < 5) return one === other;

@@ -44,7 +44,10 @@ export interface Context {
 export interface DeletionRisk {
   /** Name of the deleted thing: `add-on minio`. */
   subject: string;
-  /** Whether the program still has the add-on, so that the deletion is one step of a replacement, or of the cluster's end. */
+  /**
+   * Whether the program still has the add-on, so that the deletion is one step of a replacement, or of destroying the
+   * cluster.
+   */
   isPlanned: boolean;
   isAllowed: boolean;
   hint: string;
@@ -73,7 +76,7 @@ function isRemovedNamespace({ kind, name }: Deletion, addon: Addon, { addons }: 
   return !objects.some((object) => object.kind === kind && object.metadata.name === name);
 }
 
-/** Deletion of a namespace, or of a Secret in a namespace that is deleted next. */
+/** Returns the risk of deleting a namespace, or a Secret in a namespace that is deleted next. */
 function namespaceThreat(deletion: Deletion, context: Context): DeletionRisk | undefined {
   const { addons, catalogue, allowDataLoss } = context;
   const namespace = deletion.kind === "Namespace" ? deletion.name : deletion.namespace;
@@ -91,7 +94,10 @@ function namespaceThreat(deletion: Deletion, context: Context): DeletionRisk | u
   };
 }
 
-/** Deletion of a part of a user's own add-on whose definition was removed, in a namespace that stays. */
+/**
+ * Returns the risk of deleting an object or chart in a namespace that stays, such as a part of a custom add-on that the
+ * stack file no longer defines.
+ */
 function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk {
   const isChart = deliveries().some(({ chartKind }) => chartKind === kind);
   return {
@@ -109,7 +115,7 @@ function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk
   };
 }
 
-/** Returns whether the claim of a volume is an object, or is deleted with it. */
+/** Returns whether the given object is the volume's PVC, or owns that PVC. */
 function belongsTo(
   { claim, owner }: Volume,
   { kind, group, name }: Pick<Deletion, "kind" | "group" | "name">,
@@ -169,12 +175,13 @@ function isLostWithAddon(
   );
 }
 
-/** The add-on stays, and one of its resources is deleted or replaced. */
+/** Returns whether a volume is lost when one resource of an add-on is deleted or replaced, while the add-on stays. */
 function isLostWithPart(volume: Volume, deletion: Deletion, addon: AddonPlan): boolean {
   const { claim, isBound, release } = volume;
   const { kind, namespace = addon.namespace.name } = deletion;
   if (!isBound) return false;
-  // The chart of an add-on that moves to another delivery stays.
+  // Only the resource of the planned delivery uninstalls the chart. If the add-on has moved to another delivery,
+  // deleting the old resource leaves the chart installed.
   if (kind === deliveryNamed(addon.delivery).chartKind)
     return claim.namespace === addon.namespace.name && release === addon.name;
   return claim.namespace === namespace && belongsTo(volume, deletion);
@@ -195,7 +202,7 @@ export function releaseData(release: string, object: KubernetesObject): string {
   return `release/${chartData(release, object)}`;
 }
 
-/** The last resort. A message must first offer a way that keeps the data. */
+/** The steps that delete the data. They are the last resort, so a message must first offer a way that keeps it. */
 export const claimDeletionSteps = "back up what you need, delete the claims with kubectl, then run `up` again";
 
 export const partialDeletionHint: string = `revert the change to keep the data, or ${claimDeletionSteps}`;
@@ -228,12 +235,15 @@ export function allowDataLossProblems(
       const message = "is still set, so its configuration must not be deleted";
       return problemIf(valueAt(config, name.split(".")), { ...at, message, hint: "remove it from the list" });
     }
-    // The plan of the machines checks the disks.
+    // Entries for removed downstream clusters and for the disks of nodes are accepted here. The plan of the machines
+    // checks the disks.
     if (name.startsWith(downstreamData("")) || /^[^/]+\/(scsi\d+|volumes)$/.test(name)) return [];
-    // Only the run knows the Helm releases of the user's program.
+    // Entries for the Helm releases of the user's program are accepted, because those are only known once the program
+    // runs.
     if (/^release\/[^/]+\/[a-z\d]+\/[^/]+$/.test(name)) return [];
     const [, addon = "", kind] = /^([^/]+)\/([a-z\d]+)\/[^/]+$/.exec(name) ?? [];
-    // A custom add-on that has provided the object can be gone from the stack file.
+    // An entry for a Cluster API provider is accepted with any add-on name, because the custom add-on that had the
+    // object can be gone from the stack file.
     if (known.includes(addon) || providerKinds.some((each) => each.toLowerCase() === kind)) return [];
     if (!known.includes(name)) {
       const hint = suggestion(name, known);

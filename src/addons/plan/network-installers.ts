@@ -31,7 +31,7 @@ export function uninstalledCharts(before: readonly object[], addons: readonly Ad
   return chartsIn(before).filter((chart) => !planned.some((each) => isDeepStrictEqual(each, chart)));
 }
 
-/** @param marked add-on that provides cni, whatever its chart is */
+/** @param marked name of the add-on that provides cni, whose chart counts whatever its name is */
 export function isNetworkChart({ addon, chart }: InstalledChart, marked?: string): boolean {
   return addon === marked || knownNames.has(chart);
 }
@@ -64,7 +64,8 @@ export function isNetworkObject(
   isMarked: boolean,
 ): boolean {
   if (kind === "Installation") return apiVersion?.startsWith("operator.tigera.io/") === true;
-  // A plugin of any name writes its configuration for the container runtime.
+  // Recognizes a plugin of any name by its mount of /etc/cni, where it writes its configuration for the container
+  // runtime.
   const volumes = JSON.stringify(valueAt(spec, ["template", "spec", "volumes"]) ?? []);
   if (kind === "DaemonSet" && volumes.includes('"/etc/cni')) return true;
   return (kind === "DaemonSet" || kind === "Deployment") && (isMarked || knownNames.has(metadata?.name ?? ""));

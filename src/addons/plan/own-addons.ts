@@ -1,4 +1,7 @@
-/** Add-ons that a stack file defines with a chart or manifests, and its additions to those of the catalogue. */
+/**
+ * Builds the custom add-ons that a stack file defines with a chart or manifests, and adds its `after` and `manifests`
+ * to the add-ons of the catalogue.
+ */
 
 import type { ClusterAddon } from "../../config/addons.ts";
 import { type Problem, pathOf, problemIf, suggestion, unknownName } from "../../config/index.ts";
@@ -23,8 +26,8 @@ export const builtInGroups = new Set([
 ]);
 
 /**
- * Kinds of Kubernetes without a namespace. It lacks rare ones such as `ServiceCIDR`: the API drops their namespace, and adding
- * them would change deployed resources.
+ * Matches cluster-scoped kinds. Rare kinds such as `ServiceCIDR` are left out on purpose: the API server ignores the
+ * namespace that they get, and listing them now would change deployed resources.
  */
 export const clusterWideKinds =
   /^(APIService|CSIDriver|CustomResourceDefinition|FlowSchema|(Device|Ingress|Priority|Runtime|Storage|VolumeAttributes)Class|(Mutating|Validating)(AdmissionPolicy(Binding)?|WebhookConfiguration)|Namespace|PersistentVolume|PriorityLevelConfiguration|Cluster[A-Z]\w*)$/;
@@ -85,7 +88,8 @@ function ownAddons(config: OwnConfig, known: readonly Addon[]): Addon[] {
       afterIfPossible: ["dns", "storage-class"],
       ...early,
       ...(provides.includes("cni") ? { machine: withoutFlannel } : {}),
-      // The content of the chart is unknown, so it is taken to define the kinds that the catalogue does not.
+      // The content of the chart is unknown. It is assumed to define all unknown kinds in the manifests of this add-on,
+      // and of the add-ons that wait for it.
       definitions: definitionsOf(
         users.flatMap((user) => objectsOf(user, detailsOf(config, user))),
         catalogue,
@@ -127,13 +131,14 @@ function needsOf(name: string, config: OwnConfig, catalogue: readonly Addon[], n
 function dependenciesOf(name: string, config: OwnConfig, catalogue: readonly Addon[]): string[] {
   const definition = detailsOf(config, name);
   const isOwn = !catalogue.some((addon) => addon.name === name);
-  // An add-on and its fork define the same kinds.
+  // Prefer an enabled add-on, because an add-on and its fork define the same kinds.
   const chosen = catalogue.filter((addon) => isChosen(addon, config));
   const definers = objectsOf(name, definition)
     .filter(({ apiVersion }) => !config.provided.includes(`crd:${groupOf(apiVersion)}`))
     .flatMap((object) => {
       const usual = definerOf(object, chosen) ?? definerOf(object, catalogue);
-      // Among custom add-ons, `after` orders the kinds that the catalogue does not have.
+      // A custom add-on gets no automatic dependency for a kind that the catalogue does not define. The user orders it
+      // with `after`.
       if (isOwn && (!usual || isChosen(usual, config))) return usual?.name ?? [];
       return ownDefinerOf(object, config) ?? usual?.name ?? [];
     });

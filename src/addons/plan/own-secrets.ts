@@ -1,4 +1,7 @@
-/** Secrets in `manifests` that refer to secret keys. Pulumi creates them like the Secrets of the catalogue. */
+/**
+ * Handles the Secrets in `manifests` whose values refer to secrets of the stack (secret keys). Pulumi creates them like
+ * the Secrets of catalogue add-ons.
+ */
 import { type Problem, pathOf, problemIf } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { plainSecretProblems, secretReferences } from "../../config/plain-secrets.ts";
@@ -30,7 +33,8 @@ export function ownSecretProblems({ path, subject, object }: PlacedObject): Prob
   }
   const problems = [...fieldProblems(object), ...valueProblems(object, "data"), ...valueProblems(object, "stringData")];
   if (subject === "") return problems.map((problem) => ({ ...problem, path: `${path}.${problem.path}` }));
-  // The loader only checks the texts of the stack file itself.
+  // The Secret comes from a separate file. Check it for plain-text secrets here, because loading the stack file only
+  // checks that file's own text.
   const inFile = plainSecretProblems({ addons: { own: { manifests: [object] } } });
   return [...problems, ...inFile].map((problem) => ({
     ...problem,
@@ -61,7 +65,7 @@ function valueProblems(secret: KubernetesObject, field: "data" | "stringData"): 
   return Object.entries(values).flatMap(([key, value]) => {
     const path = pathOf([field, key]);
     if (typeof value !== "string") return { path, message: "must be text", hint: "put it in quotes" };
-    // Base64 would hide a secret in plain text from all checks.
+    // `data` may only hold a reference, because Base64 text would hide a plain secret from all checks.
     return problemIf(field === "data" && value.match(secretReference)?.[0] !== value, {
       path,
       message: "must be a single reference to a secret key",
@@ -70,7 +74,10 @@ function valueProblems(secret: KubernetesObject, field: "data" | "stringData"): 
   });
 }
 
-/** @param namespaces those that exist before the first add-on, even in an empty cluster */
+/**
+ * Reports Secrets from `manifests` whose namespace may not exist when they are created.
+ * @param namespaces the namespaces that exist before the first add-on, even in an empty cluster
+ */
 export function secretNamespaceProblems(addons: readonly AddonPlan[], namespaces: readonly string[]): Problem[] {
   return addons.flatMap((addon) =>
     addon.secrets.flatMap(({ manifest, namespace, name }) =>

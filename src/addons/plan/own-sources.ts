@@ -21,7 +21,7 @@ export function chartOf(addon: string, { chart, localChart }: ClusterAddon): Cha
   return repository && version ? { name, repository: repository.replace(/\/+$/, ""), version } : undefined;
 }
 
-/** @param hint for a chart without a source, whose add-on can be a misspelt one of the catalogue */
+/** @param hint shown if the chart has no source, because the name may then be a typo of a catalogue add-on */
 export function chartProblems({ chart }: ClusterAddon, hint?: string): Problem[] {
   if (!chart) return [];
   if (chart.path !== undefined) {
@@ -40,7 +40,10 @@ export function chartProblems({ chart }: ClusterAddon, hint?: string): Problem[]
   ];
 }
 
-/** Returns all objects in order. Published files often contain the add-on's namespace, which Orrery creates instead. */
+/**
+ * Returns the objects of `manifests` in order. The add-on's own Namespace, which published files often contain, is
+ * dropped from files because Orrery creates it.
+ */
 export function placedObjects(addon: string, definition: ClusterAddon): PlacedObject[] {
   const { manifests = [], manifestFiles = {}, namespace = addon } = definition;
   return manifests.flatMap((entry, index) => {

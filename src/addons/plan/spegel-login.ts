@@ -1,4 +1,7 @@
-/** Decides whether Spegel gets the login that Orrery generates. Pure functions. */
+/**
+ * Decides whether Spegel gets the password that Orrery generates, with which the nodes fetch images from each other.
+ * Pure functions.
+ */
 
 import { loginValues } from "../../catalogue/spegel.ts";
 import type { ClusterConfig } from "../../config/index.ts";
@@ -7,7 +10,7 @@ import { withoutPaths } from "../merge.ts";
 import { hasAddonFile } from "./addon-folder.ts";
 import { detailsOf } from "./addon-selection.ts";
 
-/** Name in `acceptRisks` for a Spegel without a login. */
+/** The key in the stack file's `acceptRisks` that accepts a Spegel without a password. */
 export const openSpegelRisk = "spegel-shares-images";
 
 /** Removes the login from Spegel's entry if the stack file names its own Secret, turns the login off, or accepts the risk. */

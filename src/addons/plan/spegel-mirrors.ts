@@ -38,7 +38,7 @@ function withoutPrivateImages(
   nodes: readonly RegistryHosts[],
   listed: readonly string[],
 ): AddonPlan[] {
-  // Images of Docker Hub are named after docker.io, although its credentials can be for another host.
+  // Images of Docker Hub are named after docker.io, so credentials for its other host names are mapped to that name.
   const names = nodes
     .flatMap(({ logins }) => logins)
     .map((host) => host.replace(/^(registry-1|index)\.(?=docker\.io$)/, ""));
@@ -75,7 +75,7 @@ function withMirrors(addons: AddonPlan[], facts: ClusterFacts, spegel: AddonPlan
     .filter((name) => conflictsOf(name).length === 0)
     .map(folderOf)
     .filter((folder) => !own.map(registryOf).includes(folder));
-  // A registry that is only listed for its mirrors must not be shared.
+  // If Spegel only shares some registries, filter out those that are only added to keep their mirrors.
   const filters = sharesAll ? [] : added.map((folder) => `^${folder.replaceAll(".", "\\.")}/`);
   const registryFilters = [...listAt(spegel.values, "spegel.registryFilters"), ...filters];
   const changed = {
@@ -83,13 +83,17 @@ function withMirrors(addons: AddonPlan[], facts: ClusterFacts, spegel: AddonPlan
       mirroredRegistries: [...own, ...added.map((folder) => `https://${folder}`)],
       ...(filters.length > 0 ? { registryFilters } : {}),
     },
-    // Talos deletes Spegel's files when these settings change, and Spegel only writes them when its pod starts.
+    // This hash restarts Spegel when the nodes' registry settings change. Talos then deletes Spegel's files, and Spegel
+    // only writes them when its pod starts.
     podAnnotations: { "orrery/registries": `sha256-${hash("sha256", nodes.map(textOf).sort().join()).slice(0, 16)}` },
   };
   return withContent(checked, spegel.name, ({ values }) => ({ values: mergeValues(values, changed) }));
 }
 
-/** Spegel finds the folder by the host of a listed URL, and Talos writes `host:5000` as `host_5000_`. */
+/**
+ * Returns the name of Talos' folder for a registry: `host_5000_` for `host:5000`. Spegel must list that name, because
+ * it finds the folder by the host of a listed URL.
+ */
 function folderOf(registry: string): string {
   return registry.replace(/:(\d+)$/, "_$1_");
 }
@@ -112,7 +116,8 @@ function listingProblems(name: string, { mirrors }: RegistryHosts, sharesAll: bo
   if (!mirrors.has(name) && mirrors.has("*")) {
     return [{ path, message: `would bypass the mirror for all registries on nodes without a mirror of ${name}`, hint }];
   }
-  // containerd falls back to the folder's name as a host name, and no server has that name.
+  // A registry with a port must be its own mirror: containerd falls back to the folder's name as a host name, and no
+  // server has that name.
   const isOwnMirror = mirrors.get(name)?.endpoints.some((url) => registryOf(url).split("/")[0] === name);
   return problemIf(folderOf(name) !== name && !isOwnMirror, {
     path,

@@ -32,7 +32,7 @@ const placementSchema = z.object({
  * @param values chart values of the stack file
  */
 export function unplacedPods(facts: Nodes, values: Values, objects: readonly KubernetesObject[]): string[] {
-  // The pools of a downstream cluster can be empty, and Cluster API names its nodes.
+  // Downstream clusters are not checked, because their pools can be empty and Cluster API names their nodes.
   if (facts.clusterApi) return [];
   return [...selectorsIn(values, "values"), ...podsIn(objects)].flatMap(([subject, pod]) => {
     const problem = placementProblem(pod, nodesOf(facts, keysOf(pod)));
@@ -40,7 +40,9 @@ export function unplacedPods(facts: Nodes, values: Values, objects: readonly Kub
   });
 }
 
-/** A chart can add tolerations, so only the selectors count. */
+/**
+ * Returns the node selectors in chart values, as pods that tolerate every taint, because the chart can add tolerations.
+ */
 function selectorsIn(values: unknown, path: string): [string, PodPlacement][] {
   if (!isObject(values) || values.enabled === false) return [];
   return Object.entries(values).flatMap(([key, value]): [string, PodPlacement][] =>
@@ -50,7 +52,7 @@ function selectorsIn(values: unknown, path: string): [string, PodPlacement][] {
   );
 }
 
-/** Helm deletes the keys that are null. */
+/** Removes the keys that are null, as Helm does. */
 function withoutNull(selector: Values): Values {
   return Object.fromEntries(Object.entries(selector).filter(([, value]) => value !== null));
 }

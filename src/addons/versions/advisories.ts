@@ -1,4 +1,4 @@
-/** Versions with a known vulnerability, or without support. */
+/** Lists the chart and image versions that have a known vulnerability, or are no longer supported. */
 import { compareVersions } from "../../config/compatibility.ts";
 import type { ImageName } from "../../config/defaults.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -13,7 +13,11 @@ export type Advisory = ({ chart: string } | { image: ImageName }) & {
   leak?: string;
   /** The version that the warning recommends. It must not have this fault. */
   fix: string;
-  /** For a chart that is only affected while its values lack `image.tag`: that image, of which `fix` is a tag. @default none */
+  /**
+   * Set if the fault is in the chart's default image, so that `image.tag` in the values avoids it. `fix` is then a tag
+   * of this image.
+   * @default none
+   */
   inImage?: ImageName;
   /** Returns whether a chart with these values runs the affected software. @default it always does */
   appliesTo?: (values: object) => boolean;
@@ -41,8 +45,8 @@ const unsupported = "no longer gets security fixes";
 
 /** `chart` is the key in `charts` of a release; for a group such as Istio, that of its first add-on. */
 export const advisories: readonly Advisory[] = [
-  // Source: github.com/argoproj/argo-cd, v3.5.4 and v3.6.7: GHSA-43vj-mr2c-f2gw, GHSA-32j2-vqvw-hj3m and others. Only the
-  // chart of the newest minor version gets them.
+  // Source: github.com/argoproj/argo-cd, v3.5.4 and v3.6.7: GHSA-43vj-mr2c-f2gw, GHSA-32j2-vqvw-hj3m and others. Only
+  // the chart of the newest minor version gets these fixes.
   { chart: "argocd", versions: ">=10.2.3 <10.20.13", fix: "10.21.3", text: lacksFixes },
   // Source: github.com/projectcapsule/capsule, v0.16.0 and v0.16.1: commits 7b8bcff5, bb196775, 831226b3 and 20161300.
   {
@@ -147,7 +151,10 @@ export function faultsOf(known: readonly Advisory[], version: string): Advisory[
   return known.filter(({ versions }) => inRange(version, versions));
 }
 
-/** Returns the first recommended version without any fault, because a later advisory can concern an earlier fix. */
+/**
+ * Returns the first recommended version without a known fault. It follows `fix` repeatedly, because a later advisory
+ * can affect the version that an earlier one recommends.
+ */
 export function fixOf(known: readonly Advisory[], version: string): string {
   const fixes = faultsOf(known, version).map(({ fix }) => fix);
   const newest = fixes.sort(compareVersions).at(-1);

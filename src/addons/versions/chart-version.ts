@@ -1,4 +1,7 @@
-/** Decides the version of a chart, and says where it comes from. Pure functions. */
+/**
+ * Decides the version of a chart, and says where it comes from. A release is a named set of versions in
+ * `orrery:shared`. The defaults are Orrery's numbered sets of chart and image versions, such as v1.4. Pure functions.
+ */
 
 import { plainVersion } from "../../config/addons.ts";
 import { allDefaults } from "../../config/defaults.ts";
@@ -21,7 +24,7 @@ export interface SelectedVersion extends Omit<NamedVersion, "source"> {
  * Returns the version that a cluster gets; empty for an add-on without a chart. The first of these applies:
  *
  * 1. `cluster`: `addons.<name>.chart.version`;
- * 2. `held`: the deployed version, while a new one waits for staging;
+ * 2. `held`: the deployed version, while the new version waits for another cluster to run it first;
  * 3. `release`: its `charts`, `cilium` or `gatewayApi`;
  * 4. `file`: the site's file of the add-on;
  * 5. `kept`: the deployed version of a cluster from before versioned defaults;
@@ -32,7 +35,8 @@ export function selectVersion(addon: Versioned, facts: ClusterFacts): SelectedVe
   const named = addon.chart?.local ? undefined : namedVersion(addon.name, facts);
   if (!named) return usual;
   const version = spelledLike(usual.version, named.version);
-  // The Cilium and Gateway API add-ons read the named version themselves, and can reject it.
+  // The Cilium and Gateway API add-ons read the named version themselves. If they select a different version, theirs
+  // applies.
   return releaseKeys.has(addon.name) && version !== usual.version ? usual : { ...named, version };
 }
 
@@ -45,7 +49,7 @@ function unnamedVersion(addon: Versioned, facts: ClusterFacts): SelectedVersion 
   return { source: kept ? "kept" : "defaults", addon: name, version: kept ?? version };
 }
 
-/** Returns the version that an add-on gets without a named one; empty if it has no chart. */
+/** Returns the version that an add-on gets if no stack file names a version; empty if it has no chart. */
 export function defaultVersion(addon: Versioned, facts: ClusterFacts): string {
   return unnamedVersion(addon, facts).version;
 }
@@ -84,7 +88,10 @@ export function overridesOf({ addons }: Pick<ClusterConfig, "addons">): Versions
   );
 }
 
-/** Returns a release with the Cilium of one cluster, which also decides the order of its upgrades. */
+/**
+ * Returns the release with the Cilium version that one cluster overrides, because that version also decides the order
+ * of the cluster's upgrades.
+ */
 export function withCilium(release: Release, version: string | undefined): ClusterFacts["release"] {
   const cilium = plainVersion(version ?? release.cilium);
   return cilium === release.cilium ? release : { ciliumOfRelease: release.cilium, ...release, cilium };

@@ -1,4 +1,7 @@
-/** Reads the version of a chart from the defaults of a cluster. Pure functions. */
+/**
+ * Reads the version of a chart from a cluster's defaults, one of Orrery's numbered sets of chart and image versions.
+ * Pure functions.
+ */
 
 import { gatewayApiVersion } from "../../catalogue/gateway-api/version.ts";
 import { releasedRule } from "../../model/defaults/defaults.ts";
@@ -10,8 +13,8 @@ export function sourceVersion({ chart }: Pick<Addon, "chart">, facts: ClusterFac
 }
 
 /**
- * Returns the version in the cluster's defaults. Released defaults are frozen, so the add-on's source code only decides
- * if they have no rule for it.
+ * Returns the version in the cluster's defaults. Published defaults are frozen, so the add-on's source code only
+ * decides if they have no rule for it.
  */
 export function versionInDefaults(addon: Versioned, facts: ClusterFacts): string {
   const rule = releasedRule(addon.name, facts);

@@ -1,4 +1,7 @@
-/** Default versions of Orrery 1.3 and earlier that 1.4 has replaced. A cluster that runs one keeps it with the defaults v1.4. */
+/**
+ * Chart and image versions that Orrery 1.3 and earlier deployed by default, and that 1.4 has replaced. A cluster that
+ * runs such a version keeps it while it uses the defaults v1.4, the oldest numbered set of default versions.
+ */
 import { type ImageName, oldestDefaults } from "../../config/defaults.ts";
 import { type DefaultsFacts, defaultsOf } from "../../model/defaults/defaults.ts";
 
@@ -17,7 +20,10 @@ export const earlierCharts: Readonly<Record<string, { version: string; replacedB
   zitadel: { version: "9.34.0", replacedBy: "9.34.1" },
 };
 
-/** Returns the version that a cluster keeps instead of that of its defaults; undefined if it keeps none. */
+/**
+ * Returns the earlier chart version that a cluster keeps instead of the version in its defaults; undefined if it keeps
+ * none.
+ */
 export function keptVersion(chart: string, ofDefaults: string, facts: DefaultsFacts): string | undefined {
   const canKeep = defaultsOf(facts) === oldestDefaults && earlierCharts[chart]?.replacedBy === ofDefaults;
   return canKeep ? facts.earlierVersions?.charts[chart] : undefined;
@@ -33,11 +39,11 @@ export const earlierImages = {
   "postgres-client": "17.6-alpine3.22",
 } satisfies Partial<Record<ImageName, string>>;
 
-/** The defaults v1.4 name no tag for Zitadel, so it has the image of its chart. */
+/** Zitadel's image tag by chart version. The defaults v1.4 name no tag, so Zitadel runs the image of its chart. */
 export const zitadelOfChart: Readonly<Record<string, string>> = { "9.34.0": "v4.13.0", "9.34.1": "v4.13.1" };
 
 /**
  * The OpenBAO image tag that the defaults up to v2.0 used with this chart version. A cluster that stays with the chart
- * keeps it with newer defaults.
+ * keeps this tag, even with newer defaults.
  */
 export const openbaoPatchOfChart: Readonly<Record<string, string>> = { "0.29.6": "2.6.6" };

@@ -1,6 +1,7 @@
 /**
- * Paths in the values of a chart that set the image that `imageTags` names. The first path is that of the server. The add-on
- * ignores `imageTags` as soon as a stack file sets its own image at one of them.
+ * Paths in the values of a chart that set the image whose tag a release in `orrery:shared` can choose with `imageTags`.
+ * The first path is for the server's image. The add-on ignores `imageTags` as soon as a stack file sets its own image
+ * at one of them.
  */
 export const imagePaths = {
   openbao: [["server", "image"]],

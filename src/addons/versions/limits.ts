@@ -31,7 +31,10 @@ export function rangeText({ from, to }: KubernetesRange): string {
   return to ? `${from} to ${to}` : `${from} or later`;
 }
 
-/** Returns the newer versions of the chart that support a Kubernetes version, or else the older ones. */
+/**
+ * Returns the ranges of chart versions that support a Kubernetes version: those newer than `current` if there are any,
+ * otherwise all.
+ */
 export function versionsFor(addon: Pick<Addon, "kubernetes">, current: string, kubernetes: string): string[] {
   const fitting = Object.entries(addon.kubernetes ?? {}).flatMap(([versions, range]) =>
     minorsOutside(kubernetes, range) === 0 ? versions : [],
@@ -52,7 +55,10 @@ export function breaksOf(
   );
 }
 
-/** Returns the newer defaults without which a version of the chart breaks; undefined if it needs none. */
+/**
+ * Returns the newer defaults (a numbered set of Orrery's default versions) that a cluster needs so that this chart
+ * version does not break; undefined if it needs none.
+ */
 export function neededDefaults(
   { breakingVersions = [] }: Pick<Addon, "breakingVersions">,
   version: string,

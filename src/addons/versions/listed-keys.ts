@@ -7,7 +7,8 @@ import { sourceVersion, versionInDefaults } from "./default-versions.ts";
 
 /**
  * Returns whether an add-on's list of value keys is valid for a chart version. If the catalogue moves to a new patch
- * version, the list is still valid for the version in the newest released defaults.
+ * version, the list is still valid for the version in the newest published defaults (Orrery's numbered sets of chart
+ * and image versions).
  */
 export function hasListedKeys(addon: Versioned, version: string, facts: ClusterFacts): boolean {
   if (!addon.chart) return true;

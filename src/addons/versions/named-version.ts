@@ -1,4 +1,7 @@
-/** Finds the version of a chart that a stack file names, or that staging holds. Pure functions. */
+/**
+ * Finds the chart version that overrides the catalogue's: from the cluster's stack file, from its release in
+ * `orrery:shared`, or the deployed version while an upgrade waits. Pure functions.
+ */
 import type { ClusterFacts } from "../addon.ts";
 import { versionGroup } from "./upgrade-rules.ts";
 
@@ -9,9 +12,11 @@ export const releaseKeys: ReadonlyMap<string, "cilium" | "gatewayApi"> = new Map
 ]);
 
 export interface NamedVersion {
-  /** `held` is the deployed version, while a new one waits for another cluster. */
+  /** `held` is the deployed version, which stays while the new version waits for another cluster to run it first. */
   source: "cluster" | "held" | "release";
-  /** The add-on for which it is set. It can be another one of the same group. */
+  /**
+   * The add-on for which the version is set. It can be another add-on that shares the version through `sameVersionAs`.
+   */
   addon: string;
   version: string;
 }

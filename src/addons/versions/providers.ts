@@ -1,4 +1,7 @@
-/** The providers of Cluster API. A release names their versions in `charts`, and they are staged like charts. */
+/**
+ * The providers of Cluster API. A release in `orrery:shared` sets their versions in `charts`, and their upgrades are
+ * handled like those of charts.
+ */
 
 import { compareVersions } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
@@ -49,7 +52,7 @@ export const commonProviders: readonly Provider[] = [
 export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbell", Provider[]> = {
   proxmox: [
     provider("InfrastructureProvider", "proxmox", "v0.9.0", "ionos-cloud/cluster-api-provider-proxmox"),
-    // The Proxmox provider uses it to assign addresses to machines, and is tested with this version.
+    // The Proxmox provider uses this IPAM provider to assign addresses to machines, and is tested with this version.
     provider("IPAMProvider", "in-cluster", "v1.1.0", "kubernetes-sigs/cluster-api-ipam-provider-in-cluster"),
   ],
   harvester: [
@@ -63,8 +66,8 @@ export const infrastructureProviders: Record<"proxmox" | "harvester" | "tinkerbe
 export const providers: readonly Provider[] = [...commonProviders, ...Object.values(infrastructureProviders).flat()];
 
 /**
- * Returns a provider as an add-on with a chart. The current core provider needs Kubernetes 1.33 in the management cluster
- * and 1.31 in downstream clusters, so sites with an older Kubernetes get an older one.
+ * Returns a provider as an add-on with a chart. The current core provider needs Kubernetes 1.33 in the management
+ * cluster and 1.31 in downstream clusters, so sites with an older Kubernetes get an older core provider.
  */
 export function providerEntry({ name, chart }: Provider): Versioned {
   if (name !== coreProvider) return { name, chart };

@@ -55,7 +55,7 @@ export function refusedStep(addon: string, running: string, wanted: string): Ref
       allowed: `${lowest} to ${minor(3)}`,
       between: minor(3),
     };
-  // Any minor version can be the last one of its major version.
+  // Version 0 of the next major version is allowed too, because any minor version can be the last of its major version.
   if (rule.up === "any" || satisfies(`<=${minor(1)} || ${from.major + 1}.0`)) return undefined;
   return { reason: "is upgraded one minor version at a time", allowed, between: minor(1) };
 }

@@ -14,8 +14,8 @@ export const agentAuthority: ExpectedSecret = {
 };
 
 /**
- * Agents and the principal read their certificates only when they start. Without restarts, they would lose their
- * connection when the first certificate expires.
+ * Requires Reloader, because agents and the principal read their certificates only when they start. Without restarts,
+ * they would lose their connection when the first certificate expires.
  */
 export const reloaderNeed: Need = { capability: "reloader", anytime: true };
 

@@ -57,7 +57,7 @@ export default defineAddon({
       allowedNamespaces: "*",
       namespaceCreate: { enable: true },
       resourceProxy: { enabled: true, ca: { secretName: sharedClient } },
-      // Only Argo CD would use the Redis proxy, and only if it is configured to.
+      // Only Argo CD would use the Redis proxy, and only if it were configured to, so the proxy is disabled.
       redisProxy: { enabled: false },
       additionalArgs: [
         "--enable-self-cluster-registration",
@@ -69,15 +69,17 @@ export default defineAddon({
       ],
     },
   }),
-  // The applications of an agent are in its namespace, which Argo CD hides by default. The parameter
-  // `application.namespaces` would also apply to the controller, which must leave them to the agents.
+  // The applications of an agent are in its namespace, which Argo CD hides by default, so its server gets a flag to
+  // show them. The parameter `application.namespaces` would also apply to the controller, which must leave them to the
+  // agents.
   // Source: github.com/argoproj/argo-cd, v3.4.4: server/application/application.go, controller/appcontroller.go.
   valuesOfOthers: () => ({ argocd: { server: { extraArgs: ["--application-namespaces=*"] } } }),
   objectsBefore: ({ domain }, { host, issuer }) => [
     agentCertificate(serverSecret, issuer, host ?? `argocd-agent.${domain}`),
-    // Traffic between Argo CD and the principal stays in the cluster.
+    // The cluster's own CA is enough here, because traffic between Argo CD and the principal stays in the cluster.
     agentCertificate(proxySecret, "cluster-ca", "argocd-agent-resource-proxy"),
-    // The principal copies this certificate into the Secret of each agent's cluster once, and never updates that copy.
+    // Valid for ten years: the principal copies this certificate into the Secret of each agent's cluster once, and
+    // never updates that copy.
     agentCertificate(sharedClient, "cluster-ca", sharedClient, { days: 3650 }),
   ],
   objects: (facts, { host }) => [publicService(facts, host ?? `argocd-agent.${facts.domain}`)],
@@ -103,7 +105,10 @@ const tokenKey: ExpectedSecret = {
   keys: { "jwt.key": secretPlaceholder },
 };
 
-/** Agents can be in clusters with a single address family. */
+/**
+ * Returns the load-balancer Service for agents. It has all address families of the cluster, because an agent's cluster
+ * may have only one.
+ */
 function publicService({ addresses }: ClusterFacts, host: string): KubernetesObject {
   return {
     apiVersion: "v1",

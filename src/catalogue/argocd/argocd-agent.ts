@@ -47,7 +47,8 @@ export default defineAddon({
     tlsRootCASecretName: agentAuthority.name,
     deploymentAnnotations: {
       ...reloadAnnotation(clientSecret),
-      // Address and mode are environment variables from a ConfigMap of the chart.
+      // Also restart the agent when this ConfigMap of the chart changes, because it has the address and the mode as
+      // environment variables.
       "configmap.reloader.stakater.com/reload": `${name}-params`,
     },
     priorityClassName: "system-cluster-critical",

@@ -141,7 +141,7 @@ export default defineAddon({
       crds: { install: true, keep: true },
       global: {
         domain: host ?? (facts.domain ? `argocd.${facts.domain}` : undefined),
-        // Delivers all other add-ons, so its pods must not be the first to be evicted from a full node.
+        // Argo CD delivers all other add-ons, so its pods must not be the first to be evicted from a full node.
         priorityClassName: "system-cluster-critical",
         // Only Argo CD itself can access Redis and the repository server, as in its own manifests.
         networkPolicy: { create: true },
@@ -190,7 +190,7 @@ export default defineAddon({
   directOnly: "it must run before it can deliver add-ons",
 });
 
-/** The chart sets no requests, and pods without requests are evicted first. */
+/** Returns the resources of a component. The chart sets no requests, and pods without requests are evicted first. */
 function requestsAndLimits(cpu: string, memory: string, limit: string): Values {
   return { requests: { cpu, memory }, limits: { memory: limit } };
 }
@@ -231,7 +231,10 @@ function oidcConfig(issuer: string, clientId: string): string {
   });
 }
 
-/** Every account gets the default role, even one that has just signed up. Source: util/rbac/rbac.go (`enforce`). */
+/**
+ * Returns Argo CD's RBAC settings. The default role is empty unless `readerGroup` is `*`, because every account gets
+ * it, even one that has just signed up. Source: util/rbac/rbac.go (`enforce`).
+ */
 function rbac({ adminGroup, readerGroup, groupsClaim }: z.output<typeof login>): Values {
   const isOpen = readerGroup === everyAccount;
   const readers = isOpen ? "" : `g, ${csvField(readerGroup)}, role:readonly\n`;
@@ -242,7 +245,7 @@ function rbac({ adminGroup, readerGroup, groupsClaim }: z.output<typeof login>):
   };
 }
 
-/** Argo CD reads each line of its policy as CSV, and removes spaces before a field. */
+/** Quotes a field if needed: Argo CD reads each line of its policy as CSV, and removes spaces before a field. */
 function csvField(text: string): string {
   return /[",]|^\s/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
@@ -285,8 +288,8 @@ function repositoryToken(url: string, username: string): ExpectedSecret {
 const retry = { limit: -1, refresh: true, backoff: { duration: "15s", factor: 2, maxDuration: "5m" } } as const;
 
 /**
- * Argo CD adds finalizers to Applications whose chart has jobs for its removal. If such an Application is in Git, Argo
- * CD would continuously remove and add them.
+ * Ignores the finalizers that Argo CD adds to Applications whose chart has jobs for its removal. If such an Application
+ * is in Git, Argo CD would otherwise continuously remove and add them.
  * Source: github.com/argoproj/argo-cd, issues 17117 and 17433.
  */
 const addedFinalizers = {
@@ -298,8 +301,9 @@ const addedFinalizers = {
 };
 
 /**
- * By default, Argo CD prunes in the foreground, and Kubernetes deletes all parts of a downstream cluster at once. Its
- * ProxmoxCluster can then lose its credentials, and is never deleted. The option does not exist for single objects.
+ * Sync option for a whole Application. By default, Argo CD prunes in the foreground, and Kubernetes deletes all parts
+ * of a downstream cluster at once. Its ProxmoxCluster can then lose its credentials, and is never deleted. The option
+ * does not exist for single objects.
  * Source: github.com/argoproj/argo-cd, v3.4.4: controller/sync.go.
  */
 export const pruneInBackground = "PrunePropagationPolicy=background";
@@ -321,13 +325,14 @@ function usualFolder({ name }: Pick<ClusterFacts, "name">): string {
   return `clusters/${name}/apps`;
 }
 
-/** The files of `render`. In Argo CD's patterns, `*` also matches slashes. */
+/** Matches the files that `render` writes. In Argo CD's patterns, `*` also matches slashes. */
 const renderedFiles = "{platform/*,downstream/*}";
 
 /**
- * Argo CD rejects a whole sync if one kind is unknown, so the user's objects cannot share an Application with the
- * add-ons that define their kinds. An Application only prunes its last object with `allowEmpty`; with `takesOver`,
- * `render` always leaves an object in the platform's Application.
+ * Returns one Application for the user's objects, and one for the rendered add-ons (the platform). Argo CD rejects a
+ * whole sync if one kind is unknown, so the user's objects cannot share an Application with the add-ons that define
+ * their kinds. An Application only prunes its last object with `allowEmpty`; with `takesOver`, `render` always leaves
+ * an object in the platform's Application.
  */
 function appsAndPlatform(facts: ClusterFacts, chosen: Settings): KubernetesObject[] {
   const { takesOver } = chosen.repository;
@@ -399,7 +404,10 @@ function appOfFolders(facts: ClusterFacts, chosen: Settings): KubernetesObject {
   };
 }
 
-/** Sources: argoproj/argo-cd, v3.6.7: docs/operator-manual/upgrading/3.4-3.5.md and 3.5-3.6.md, and issue 29068. */
+/**
+ * Warns about the breaking changes that an upgrade of the chart passes.
+ * Sources: argoproj/argo-cd, v3.6.7: docs/operator-manual/upgrading/3.4-3.5.md and 3.5-3.6.md, and issue 29068.
+ */
 function stepWarning(from: string, to: string): string | undefined {
   const notes = Object.entries({
     "10.2.3":

@@ -80,7 +80,7 @@ function eachWorkload(clusters: Clusters, spec: ApplicationSpec): object[] {
     metadata: { name: `${cluster}-apps-${workload}` },
     spec: { ...spec, source: { ...spec.source, ...source } },
   });
-  // In the patterns for files, `*` also matches slashes.
+  // Exclude files in subfolders, because `*` also matches slashes in the patterns for files.
   const others = paths([...manifestFiles.map((pattern) => `*/${pattern}`), "kustomization.*", ".*"]);
   const files = [...paths(manifestFiles), ...others.map((path) => ({ ...path, exclude: true }))];
   const oneFile = { directory: { include: "{{path.filename}}" } };

@@ -104,7 +104,8 @@ function bgpObjects({ addresses }: ClusterFacts, { announcePods, router }: Annou
         timers: {
           keepAliveTimeSeconds: bgp?.keepaliveSeconds ?? 10,
           holdTimeSeconds: bgp?.holdSeconds ?? 30,
-          // Only Cilium opens the session. By default, it waits two minutes if the peer is restarting.
+          // Retry quickly, because only Cilium opens the session. By default, it waits two minutes if the peer is
+          // restarting.
           connectRetryTimeSeconds: 5,
         },
         gracefulRestart: { enabled: true, restartTimeSeconds: 120 },

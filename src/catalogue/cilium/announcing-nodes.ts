@@ -70,8 +70,9 @@ export function unannouncedWarnings({ release, addresses }: ClusterFacts, values
           "no node announces load-balancer addresses, so they are only reachable through static routes; enable l2Announcements, or set router",
         ];
   }
-  // These versions only elect nodes with a pod of the Service, and Cilium's proxy has none (cilium/cilium#48799).
-  // 1.20.6 still has the fault, and 1.21.0-pre.5 has the fix.
+  // Only Cilium from 1.20.2 to before 1.21.0 needs the next warning. These versions only elect nodes with a pod of the
+  // Service, and Cilium's proxy has none (cilium/cilium#48799). 1.20.6 still has the fault, and 1.21.0-pre.5 has the
+  // fix.
   if (compareVersions(release.cilium, "1.20.2") < 0 || compareVersions(release.cilium, "1.21.0") >= 0) return [];
   const proxies = [
     { part: "gatewayAPI", path: ["externalTrafficPolicy"], served: "gateways" },

@@ -25,7 +25,8 @@ export default defineAddon({
     "https://www.talos.dev/v1.11/kubernetes-guides/network/deploying-cilium/",
   ],
   chart: { repository: "https://helm.cilium.io", name: "cilium", version: ({ release }) => release.cilium },
-  // The order of an upgrade also depends on this table, because Cilium is part of a release.
+  // Orrery also uses this table to order the upgrades of Kubernetes and Cilium, whose versions are set together in a
+  // release.
   kubernetes: kubernetesByCilium,
   // Source: cilium/cilium, Documentation/operations/upgrade.rst.
   upgradePath: { up: "minor", down: "minor" },
@@ -90,7 +91,7 @@ export default defineAddon({
   selectedBy: [{ cni: "cilium" }],
   byDefault: true,
   directOnly: "no other add-on can run without a network",
-  // Running pods would lose their network.
+  // Cilium stays installed if the add-on is disabled, because running pods would lose their network.
   keptBy: "another tool",
   // The first installation pulls large images on every node.
   timeoutSeconds: 1200,
@@ -98,7 +99,7 @@ export default defineAddon({
 
 function values(facts: ClusterFacts, chosen: z.output<typeof settings>, overrides?: Values): Values {
   const { addresses, nodes } = facts;
-  // Operators also run on control planes, at most one per node.
+  // Count all nodes, because operators also run on control planes, at most one per node.
   const operators = Math.min(2, nodes.length);
   const podRange = (v6: boolean) => addresses.podSubnets.find((cidr) => cidr.includes(":") === v6);
   // A direct route needs the other node on the same link, with an address of the route's family.
@@ -131,7 +132,7 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>, override
     gatewayAPI: chosen.gatewayApi ? { enabled: true, enableAlpn: true, enableAppProtocol: true } : { enabled: false },
     bgpControlPlane: { enabled: speaksBgp(facts, chosen) },
     l2announcements: { enabled: announcesOnLink(facts, chosen) },
-    // Each announced service has a lease that is renewed through the API.
+    // Raises the API rate limit, because each announced service has a lease that is renewed through the API.
     k8sClientRateLimit: announcesOnLink(facts, chosen) ? { qps: 32, burst: 64 } : undefined,
     hubble: chosen.hubble ? hubble : { enabled: false },
     ...(chosen.hubble ? { tls: { ca: { certValidityDuration: certificateDays } } } : {}),
@@ -154,7 +155,8 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>, override
 }
 
 /**
- * In two versions of the chart, the operator does not tolerate the taint of a cloud provider, and agents wait for it.
+ * Returns the operator's tolerations for downstream clusters. In the charts 1.18.0 and 1.18.1, it does not tolerate the
+ * taint of a cloud provider, and the agents wait for the operator.
  * Source: github.com/cilium/cilium/pull/41098.
  */
 function operatorTolerations({ clusterApi, release }: ClusterFacts): Values {
@@ -181,8 +183,8 @@ const agentCapabilities = `CHOWN KILL NET_ADMIN NET_RAW IPC_LOCK SYS_ADMIN SYS_R
 const cleanCapabilities = ["NET_ADMIN", "SYS_ADMIN", "SYS_RESOURCE"];
 
 /**
- * Validity of Cilium's CA and Hubble's certificates. The chart reuses them in every upgrade, and `up` does not renew
- * them in downstream clusters.
+ * Validity of Cilium's CA and Hubble's certificates. It is long, because the chart reuses them in every upgrade, and
+ * `up` does not renew them in downstream clusters.
  */
 const certificateDays = 3650;
 
@@ -199,6 +201,7 @@ const hubble = {
     frontend: { resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } } },
     backend: { resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } } },
   },
-  // The alternative, a job after the installation, never runs if Helm waits.
+  // Helm generates the certificates. The alternative, a job after the installation, never runs if Helm waits for the
+  // pods.
   tls: { auto: { method: "helm", certValidityDuration: certificateDays } },
 };

@@ -17,14 +17,21 @@ export function compatibilityFor(planned: string, deployed: { version?: string; 
   return minorNumber(version) < minorNumber(planned) ? minorOf(version) : undefined;
 }
 
-/** Returns whether the value makes a chart deploy something else on Talos than a new installation gets. */
+/**
+ * Returns whether this `upgradeCompatibility` makes the chart deploy other settings on Talos than a new installation
+ * gets.
+ */
 export function hasOlderDefaults(version: string, compatibility: string): boolean {
-  // 1.20.4 has taken back the only new default of 1.20, Envoy's xDS mode.
+  // The charts before 1.20 and from 1.20.4 on have the defaults of 1.17, because 1.20.4 has taken back the only new
+  // default of 1.20, Envoy's xDS mode.
   const isUnchanged = compareVersions(version, "1.20.0") < 0 || /^1\.20\.([4-9]|\d\d)/.test(version);
   return minorNumber(compatibility) < (isUnchanged ? 17 : minorNumber(version));
 }
 
-/** Returns whether the chart selects the xDS mode `ads` despite the value, although the charts from 1.20.4 on set none. */
+/**
+ * Returns whether the chart selects the xDS mode `ads` even with `upgradeCompatibility: 1.20`. That is a change,
+ * because the 1.20 charts from 1.20.4 on set no mode.
+ */
 export function changesXdsMode(version: string, compatibility: string): boolean {
   return minorNumber(version) >= 21 && minorNumber(compatibility) === 20;
 }

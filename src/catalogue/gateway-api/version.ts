@@ -11,14 +11,16 @@ import { applyRule, type VersionRule, versionsInRule } from "../../model/default
 
 export const gatewayApiRule: VersionRule = { cilium: { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" } };
 
-/** Returns the version in the defaults of a cluster. */
+/** Returns the default version for the cluster's Cilium. */
 function byCilium(facts: ClusterFacts): string {
   return applyRule(releasedRule("gateway-api", facts) ?? gatewayApiRule, () => facts.release.cilium);
 }
 
 /**
- * From 1.5 on, TLSRoute `v1alpha2` is listed but not served. Cilium before 1.20 only checks the list, and then watches it.
- * Sources: kubernetes-sigs/gateway-api, v1.5.0: config/crd/standard; cilium/cilium, v1.19.12: operator/pkg/gateway-api/cell.go.
+ * From 1.5 on, TLSRoute `v1alpha2` is listed but not served. Cilium before 1.20 only checks that the CRD lists this
+ * version, and then tries to watch it.
+ * Sources: kubernetes-sigs/gateway-api, v1.5.0: config/crd/standard; cilium/cilium, v1.19.12:
+ * operator/pkg/gateway-api/cell.go.
  */
 export const unservedTlsRoute: BreakingVersions = {
   versions: ">=1.5",
@@ -32,8 +34,9 @@ export const unservedTlsRoute: BreakingVersions = {
 };
 
 /**
- * Returns the version of the Gateway API. A release with an older Cilium only gets 1.6 once it has Cilium 1.20. With 1.5,
- * `unservedTlsRoute` applies instead, because clusters already run that version and cannot go back.
+ * Returns the version of the Gateway API. A cluster that asks for 1.6 gets the default version until it has Cilium
+ * 1.20. A request for 1.5 is left to the check `unservedTlsRoute` instead, because clusters already run that version
+ * and cannot go back.
  */
 export function gatewayApiVersion(facts: ClusterFacts): string {
   const wanted = wantedVersion(facts);
@@ -75,7 +78,10 @@ export function gatewayApiWarnings(facts: ClusterFacts, platform?: Platform): st
   return [`the gateways of Cilium ${cilium} need version 1.6.1; ${newestGatewayApiHint(facts)}`];
 }
 
-/** Source: kubernetes-sigs/gateway-api, v1.6.1: config/crd/standard/gateway.networking.k8s.io_vap_safeupgrades.yaml. */
+/**
+ * Warns about a downgrade that the Gateway API's admission policy can reject.
+ * Source: kubernetes-sigs/gateway-api, v1.6.1: config/crd/standard/gateway.networking.k8s.io_vap_safeupgrades.yaml.
+ */
 export function downgradeWarning(from: string, to: string): string | undefined {
   if (compareVersions(from, "1.5") < 0 || compareVersions(to, minorOf(from)) >= 0) return undefined;
   return `the admission policy of ${from} can reject ${to}, in which routes lose their newer fields; to go back anyway, first run \`${cli("kubectl")} delete validatingadmissionpolicy safe-upgrades.gateway.networking.k8s.io\``;

@@ -13,7 +13,7 @@ const istioVersion = chartVersionFor("kubernetes", { "1.32": "1.31.6", "1.33": "
  */
 export const istioValidation = { base: { validationFailurePolicy: "Fail" } } as const;
 
-/** Registry of the images. Some releases of the charts default to one that the project has retired. */
+/** Registry of the images. Some versions of the charts default to a registry that the project has retired. */
 export const istioImages = { hub: "docker.io/istio" } as const;
 
 /** @param chart name of the chart, and its folder in Istio's repository */

@@ -9,7 +9,7 @@ export default defineAddon({
   values: () => ({
     profile: "ambient",
     ...istioValidation,
-    // The webhook that validates Istio's resources belongs to the only control plane.
+    // Points the webhook that validates Istio's resources at the only control plane, the revision `default`.
     defaultRevision: "default",
   }),
   beforeNetwork: true,

@@ -156,7 +156,10 @@ function secretName(receiverName: string): string {
   return `alertmanager-${receiverName}`;
 }
 
-/** Commas outside of quotes separate several matchers. Source: pkg/labels/parse.go of Alertmanager. */
+/**
+ * Checks the regular expressions in the routes' matchers. Commas outside of quotes separate several matchers. Source:
+ * pkg/labels/parse.go of Alertmanager.
+ */
 export function matcherProblems({ routes }: AlertSettings): Problem[] {
   return routes.flatMap(({ matchers }, route) =>
     matchers.flatMap((text, index) =>

@@ -13,7 +13,7 @@ export interface FeatureAlerts {
   withGroups(addons: AddonPlan[]): AddonPlan[];
 }
 
-/** @param external capabilities that other tools provide */
+/** @param external the stack file's `provided`: what other tools have installed, such as `crd:ceph.rook.io` */
 export function withAlerts(addons: AddonPlan[], external: readonly string[], more?: FeatureAlerts): AddonPlan[] {
   const alerted = withStorageAlerts(addons, external, more?.data);
   return withSyncAlerts(more?.withGroups(alerted) ?? alerted);

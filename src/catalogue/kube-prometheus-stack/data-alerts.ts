@@ -51,8 +51,9 @@ export function rule(
 }
 
 /**
- * Ceph clusters whose only warnings are about key types. Some versions of Rook cannot mute them, and another tool can
- * have installed Ceph. A cluster that reports no codes is not among them.
+ * Returns a PromQL expression for the Ceph clusters whose only warnings are about CephX key types, so that the alert
+ * can exclude them. Some versions of Rook cannot mute them, and another tool can have installed Ceph. A cluster that
+ * reports no codes does not match.
  */
 function withOnlyKeyTypeWarnings(): string {
   const codes = (operator: string): string => `orrery_ceph_check_info{code${operator}"${keyTypeWarnings.join("|")}"}`;

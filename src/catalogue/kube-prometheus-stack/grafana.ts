@@ -62,12 +62,12 @@ export function grafanaValues(
   };
 }
 
-/** Dashboards and users from the web interface survive a restart. */
+/** Returns the values for a volume, so that dashboards and users from the web interface survive a restart. */
 function persistence(storageClassName: string | undefined): Values {
   return {
     persistence: { enabled: true, size: "1Gi", storageClassName, annotations: keptAnnotations },
-    // Only one pod at a time can use the volume. Delivery engines cannot change the type of an existing Deployment to
-    // `Recreate`.
+    // Only one pod at a time can use the volume. This acts like `Recreate`, because Argo CD, Flux and Sveltos cannot
+    // change the type of an existing Deployment's strategy.
     deploymentStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
   };
 }
@@ -94,7 +94,7 @@ export function grafanaSecrets(namespace: string, login: LoginSettings | undefin
 /** Characters that JMESPath, Grafana's INI file or the templates of its chart interpret. */
 const special = /['"`\\#;${}]/g;
 
-/** Returns a JSON string without these characters. */
+/** Returns a JSON string in which the `special` characters are Unicode escapes. */
 function jsonText(text: string): string {
   return `"${text.replace(special, (character) => `\\u00${character.charCodeAt(0).toString(16)}`)}"`;
 }

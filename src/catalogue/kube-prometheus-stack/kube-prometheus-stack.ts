@@ -72,7 +72,10 @@ const settings = z.strictObject({
 const namespace = "monitoring";
 const reportSecret = "metrics-receiver";
 
-/** URLs that people know from a browser or a data source. Grafana Cloud has queries at /api/prom, and writes at /api/prom/push. */
+/**
+ * Paths for queries, which users may copy from a browser or a data source by mistake. Grafana Cloud has queries at
+ * /api/prom, and writes at /api/prom/push.
+ */
 const queryPaths = /\/(api|api\/v1|api\/prom|graph|query|read)$|^\/prometheus$/;
 
 export default defineAddon({
@@ -107,7 +110,7 @@ export default defineAddon({
       message: "exceeds the number of nodes that accept pods; each node runs at most one",
       allowed: `1 to ${nodesForPods(facts)}`,
     }),
-    // Requests of other clusters are distributed over the replicas.
+    // Receiving needs a single replica, because the requests of other clusters would be distributed over the replicas.
     ...problemIf(taken && replicas > 1, {
       path: "replicas",
       value: replicas,
@@ -160,7 +163,8 @@ export default defineAddon({
   },
   workloads,
   remaining: [prometheusClaimCheck],
-  // Prometheus would fill a volume that is smaller than it expects.
+  // Changes of these values are checked against the existing PVCs. Prometheus would fill a volume that is smaller than
+  // it expects.
   claimValues: [
     "prometheus.prometheusSpec.storageSpec.volumeClaimTemplate.spec.resources.requests.storage",
     "grafana.persistence.storageClassName",
@@ -184,12 +188,12 @@ function storage(storageClass: string | undefined): Need {
   return { ...need, otherwise: [need.otherwise, inMemory].filter(Boolean).join(", ") };
 }
 
-/** The ServiceMonitor in VolSync's chart sends no token. */
+/** Disables authentication for VolSync's metrics, because the ServiceMonitor in its chart sends no token. */
 const openMetrics: Values = { metrics: { disableAuth: true } };
 
 const small = { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } };
 
-/** Alerts and dashboards are in the central cluster. */
+/** Values for a cluster that sends its metrics to the central cluster, which has the alerts and dashboards. */
 const reporting: Values = {
   alertmanager: { enabled: false },
   grafana: { enabled: false },

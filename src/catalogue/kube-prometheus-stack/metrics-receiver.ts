@@ -28,9 +28,9 @@ export function reportersSecret(namespace: string): ExpectedSecret {
 }
 
 /**
- * A cluster that is down reports nothing, and rules without data do not fire. This alert reports it for a day. A
- * separate text for each cluster would need templates, which Sveltos would evaluate; the label `cluster` names the
- * cluster.
+ * Alert for a cluster that has stopped sending metrics, because other rules do not fire without data. It fires for a
+ * day. A separate text for each cluster would need templates, which Sveltos would evaluate; the label `cluster` names
+ * the cluster.
  */
 export const missingClusterAlert: Values = {
   "cluster-reports": {

@@ -1,5 +1,6 @@
 /**
- * kube-state-metrics only uses the last entry for each kind of custom resource.
+ * Merges the entries in the configuration of kube-state-metrics, which only uses the last entry for each kind of custom
+ * resource.
  * Source: github.com/kubernetes/kube-state-metrics: internal/store/builder.go (`WithCustomResourceStoreFactories`), and
  * pkg/customresourcestate/registry_factory.go (`compileFamily`).
  */

@@ -1,7 +1,7 @@
 /**
  * Alerts for certificates, Secrets, GitOps objects and DNS records that still work, but are no longer renewed or
  * synced. Every cluster gets all of them: kube-state-metrics skips a kind without a CRD, and downstream clusters with
- * different add-ons can still share one profile.
+ * different add-ons can still share one Sveltos profile.
  *
  * Source: github.com/kubernetes/kube-state-metrics, v2.20.0: pkg/customresourcestate/config.go (`FromConfig`);
  * github.com/cert-manager/cert-manager, v1.21.4: pkg/apis/certmanager/v1/types_certificate.go;
@@ -47,14 +47,17 @@ const readyMetric = (kind: string): string => `${kind.toLowerCase()}_ready`;
 const sources = syncedKinds.map(
   ({ group, version, kind }): Source => ({
     groupVersionKind: { group, version, kind },
-    // A new object has no status, and neither has a HelmRepository of the type oci.
+    // Do not log missing status fields: a new object has no status, and neither has a HelmRepository of the type oci.
     errorLogV: 5,
     metrics: metricsByKind[kind] ?? { [readyMetric(kind)]: condition("Ready") },
     rules: [],
   }),
 );
 
-/** Drops the other labels, so that the delay does not restart while a controller alternates between failing and retrying. */
+/**
+ * Aggregates an expression by object. It drops the other labels, so that an alert's `for` does not restart while a
+ * controller alternates between failing and retrying.
+ */
 const byObject = (expr: string): string => `max by (cluster, customresource_kind, namespace, name) (${expr})`;
 
 function unready(addon: string): string {
@@ -62,7 +65,7 @@ function unready(addon: string): string {
   return byObject(kinds.map(({ kind }) => `orrery_${readyMetric(kind)} == 0`).join(" or "));
 }
 
-/** The summaries name no object, because Sveltos would evaluate a template. */
+/** The alert rules. Their summaries name no object, because that needs a Go template, which Sveltos would evaluate. */
 export const syncRules: readonly Values[] = [
   rule(
     "CertificateNotReady",

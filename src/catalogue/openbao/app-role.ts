@@ -78,7 +78,9 @@ function appRoleSecret(namespace: string): ExpectedSecret {
   };
 }
 
-/** Clients append `/v1`, and the web interface is below `/ui`. */
+/**
+ * Warns of a URL that ends with `/v1`, which clients append themselves, or with `/ui`, the path of the web interface.
+ */
 export function vaultUrlWarnings(setting: string, url: string | undefined): string[] {
   return extraPathWarnings(setting, url, /\/(v1|ui)(\/.*)?$/);
 }

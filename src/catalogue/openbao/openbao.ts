@@ -168,7 +168,10 @@ const adminPassword: ExpectedSecret = {
   keys: { password: secretPlaceholder },
 };
 
-/** The service of the web interface also serves the API; the servers terminate TLS. */
+/**
+ * Returns the values that expose the web interface's Service with a load balancer. It also serves the API, and the
+ * servers terminate TLS.
+ */
 function publicService({ serviceSubnets }: ClusterFacts["addresses"], host: string): Values {
   const { ipFamilyPolicy, ipFamilies } = serviceFamilies(serviceSubnets);
   return {
@@ -208,7 +211,7 @@ function canRequireAgents(facts: ClusterFacts, overrides: unknown): boolean {
   return hasChart(facts, ">=0.29.2") && !hasOwnConditions && repository.endsWith("vault-k8s");
 }
 
-/** At most one replica per node. */
+/** Returns the chart values of the injector, which runs at most one replica per node. */
 function injector(facts: ClusterFacts, overrides: Values = {}): Values {
   const replicas = replicasOf(facts);
   return {
@@ -260,8 +263,8 @@ function certificate({ issuer, host }: Settings): KubernetesObject {
         ...(host ? [host] : []),
       ],
       ipAddresses: ["127.0.0.1", "::1"],
-      // Servers read it only when they start. It is renewed after 400 days, so that one restart in the following 400 days
-      // is enough. Some browsers accept at most 825 days.
+      // Servers read the certificate only when they start. It is renewed after 400 days, so that one restart in the
+      // following 400 days is enough. Some browsers accept at most 825 days.
       duration: "19200h",
       renewBefore: "9600h",
       privateKey: { algorithm: "ECDSA", size: 256 },

@@ -65,7 +65,8 @@ export function openbaoServer(server: OpenbaoServer): Values {
             { envName: "BAO_ADMIN_PASSWORD", secretName: adminSecret, secretKey: "password" },
           ],
           extraArgs: setUpArgument(servers),
-          // The StatefulSet only starts the next server once this one is ready, even if it has no data yet.
+          // A server without data counts as ready, because the StatefulSet only starts the next server once this one is
+          // ready.
           readinessProbe: { path: "/v1/sys/health?standbyok=true&uninitcode=204" },
         }
       : {}),
@@ -82,10 +83,10 @@ export function openbaoServer(server: OpenbaoServer): Values {
 }
 
 /**
- * Only one server configures itself, because several would each create a separate cluster. It's the last one to start,
- * so that it can ask all the others: it joins them if one has data, and waits while one doesn't answer. `-status` exits
- * with 2 both for a server without data and for an unreachable one, so only its output tells them apart. The shell of
- * the container's command line evaluates this.
+ * Returns a shell expression that passes the set-up file to one server. Only one may configure itself, because several
+ * would each create a separate cluster. It's the last one to start, so that it can ask all the others: it joins them if
+ * one has data, and waits while one doesn't answer. `-status` exits with 2 both for a server without data and for an
+ * unreachable one, so only its output tells them apart. The shell of the container's command line evaluates this.
  */
 function setUpArgument(servers: number): string {
   const others = Array.from({ length: servers - 1 }, (_, index) => index).join(" ");

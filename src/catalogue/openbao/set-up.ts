@@ -93,7 +93,7 @@ function administrator(): Record<string, Request> {
   };
 }
 
-/** Strings in HCL have the same syntax as in JSON. */
+/** Returns one rule of an ACL policy in HCL, whose strings have the same syntax as in JSON. */
 function policyRule(path: string, capabilities: string[]): string {
   const list = capabilities.map((capability) => JSON.stringify(capability)).join(", ");
   return `path ${JSON.stringify(path)} { capabilities = [${list}] }`;

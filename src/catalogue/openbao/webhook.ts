@@ -1,8 +1,8 @@
 import type { Values } from "../../addons/addon.ts";
 
 /**
- * Settings of an injector's webhook. No pod that asks for an agent starts without one, and no other pod depends on the
- * injector, so the network and the injector itself can start after a power failure.
+ * Settings of the webhook that injects OpenBAO's agent. A pod that asks for an agent is rejected while the injector is
+ * down. No other pod depends on the injector, so the network and the injector itself can start after a power failure.
  */
 export const requiredAgents: Values = {
   failurePolicy: "Fail",

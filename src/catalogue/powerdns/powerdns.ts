@@ -96,7 +96,10 @@ function addressProblems(facts: ClusterFacts, { address, loadBalancer }: z.outpu
   return unassignableProblems(facts, at.path, address);
 }
 
-/** The database password and the API key are environment variables. */
+/**
+ * Returns the ConfigMap with the server's settings. The database password and the API key come from environment
+ * variables instead.
+ */
 function configuration({ addresses }: ClusterFacts): KubernetesObject {
   const families = addresses.podSubnets.map((cidr) => (cidr.includes(":") ? "::" : "0.0.0.0"));
   const lines = [
@@ -119,7 +122,7 @@ function configuration({ addresses }: ClusterFacts): KubernetesObject {
     metadata: { name, namespace: name },
     data: {
       "pdns.conf": `${lines.join("\n")}\n`,
-      // The image enables the API for IPv4 only, and services use the pod's first address.
+      // Overrides the API's address, because the image only listens on IPv4, and Services use the pod's first address.
       "webserver-address": families[0] ?? "0.0.0.0",
     },
   };
@@ -131,7 +134,7 @@ function services({ addresses }: ClusterFacts, chosen: z.output<typeof settings>
   const annotations = { "pulumi.com/skipAwait": "true" };
   const metadata = { namespace: name, labels: podLabels, annotations };
   const nameservers = [...new Set(zones.map((zone) => nameserverOf(zone, chosen)))].join(",");
-  // external-dns creates their address records.
+  // This annotation makes external-dns create the address records of the nameservers.
   const named: Record<string, string> =
     loadBalancer && nameservers ? { "external-dns.alpha.kubernetes.io/hostname": nameservers } : {};
   const fixed: Record<string, string> = address ? { [addressAnnotation]: address } : {};

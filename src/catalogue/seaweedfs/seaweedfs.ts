@@ -46,7 +46,7 @@ export default defineAddon({
   settings,
   check: ({ domain }, { gateway, host }) => problemIf(gateway && !host && !domain, missingHost("host")),
   objects: (facts, { gateway, host, ...store }) => {
-    // Downloads can take any time.
+    // No timeout, because downloads can take any time.
     const route = {
       name,
       namespace: name,

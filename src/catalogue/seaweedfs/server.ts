@@ -21,9 +21,13 @@ interface Store {
   buckets: readonly { name: string }[];
 }
 
-/** Returns the command line of a version of the server, which stops at a flag that it does not know. */
+/**
+ * Returns the server's command line for an image tag. Newer flags depend on the tag, because the server stops at a flag
+ * that it does not know.
+ */
 export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">, tag: string): string[] {
-  // A tag without a version, such as `latest`, is a recent one. The zero in 4.09 is not valid in a semantic version.
+  // A tag without a version, such as `latest`, counts as recent. The leading zero in 4.09 is removed, because it is not
+  // valid in a semantic version.
   const since = (version: string, flag: string): string[] =>
     inRange(tag.replace(/\.0(?=\d)/, "."), `<${version}`) ? [] : [flag];
   return [
@@ -57,7 +61,7 @@ export function serverObjects(store: Store, facts: DefaultsFacts): KubernetesObj
     {
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
-      // A class can bind the claim only once its pod is scheduled.
+      // Pulumi does not wait for the PVC, because some storage classes only bind it once its pod is scheduled.
       metadata: { ...metadata, annotations: { ...keptAnnotations, "pulumi.com/skipAwait": "true" } },
       spec: {
         accessModes: ["ReadWriteOnce"],
@@ -71,7 +75,7 @@ export function serverObjects(store: Store, facts: DefaultsFacts): KubernetesObj
       metadata,
       spec: {
         podSelector: { matchLabels: labels },
-        // Only the S3 API asks for credentials.
+        // Other namespaces may only reach the S3 API, because the other ports ask for no credentials.
         ingress: [{ ports: [{ port: s3Port, protocol: "TCP" }] }, { from: [{ podSelector: {} }] }],
       },
     },
@@ -123,7 +127,8 @@ function podOf(store: Store, facts: DefaultsFacts): Record<string, unknown> {
   return {
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    // Cluster DNS only lists a pod after the kubelet has reported its address, which waits for `postStart`.
+    // Resolve the name locally: cluster DNS only lists a pod after the kubelet has reported its address, which waits
+    // for `postStart`.
     hostAliases: [{ ip: "127.0.0.1", hostnames: [internalHost] }],
     securityContext: {
       runAsNonRoot: true,

@@ -17,7 +17,10 @@ export interface NetbootMachine {
 
 /** Without a lease time, Smee offers leases of 0 seconds. */
 const leaseSeconds = 86_400;
-/** The factory only knows a schematic once the machine's stack has registered it. */
+/**
+ * Retries for the download of the iPXE script. The Image Factory only serves it once the machine's stack has registered
+ * its schematic.
+ */
 const retries = { count: 40, pauseSeconds: 15 };
 
 export function hardwareOf(machine: NetbootMachine, namespace: string): KubernetesObject {
@@ -30,8 +33,8 @@ export function hardwareOf(machine: NetbootMachine, namespace: string): Kubernet
     metadata: {
       name: `${node}.${cluster}`,
       namespace,
-      // Cluster API's provider takes any Hardware without an owner. Source: github.com/tinkerbell/cluster-api-provider-tinkerbell,
-      // v0.7.0: controller/machine/hardware.go.
+      // This label keeps Cluster API's provider from taking the machine, as it would any Hardware without an owner.
+      // Source: github.com/tinkerbell/cluster-api-provider-tinkerbell, v0.7.0: controller/machine/hardware.go.
       labels: { "v1alpha1.tinkerbell.org/ownerName": node },
     },
     spec: {

@@ -108,7 +108,10 @@ function isIpv4(cidr: string): boolean {
   return cidr.includes(".");
 }
 
-/** Machines that boot from the network use IPv4 and are identified by their source address. */
+/**
+ * Returns a load-balancer Service for the machines that boot from the network. They use IPv4, and are identified by
+ * their source address.
+ */
 function forMachines(
   externalTrafficPolicy: string,
   app: string,

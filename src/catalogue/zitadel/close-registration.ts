@@ -1,6 +1,6 @@
 /**
- * The Helm hook that closes Zitadel's form for registering organizations, which makes anyone the owner of one. Only a new
- * instance reads `DefaultInstance`, so an existing one needs a call to its API.
+ * The Helm hook that closes Zitadel's form for registering organizations, with which anyone could become the owner of a
+ * new organization. Only a new instance reads `DefaultInstance`, so an existing one needs a call to its API.
  * Source: github.com/zitadel/zitadel, v4.20.5: internal/api/ui/login/register_org_handler.go, proto/zitadel/admin.proto
  * (`SetRestrictions`), internal/api/http/middleware/instance_interceptor.go; github.com/zitadel/zitadel-charts,
  * zitadel-9.34.1: templates/extra_manifests.yaml (each is a template), templates/job_setup.yaml (the admin's token).
@@ -49,7 +49,7 @@ export function closeRegistration(facts: DefaultsFacts): KubernetesObject[] {
     volumes: [{ name: "script", configMap: { name } }],
   };
   const annotations = {
-    // Helm skips a hook of an unknown type.
+    // If the values allow registration, the hook gets the unknown type `none`, which Helm skips.
     "helm.sh/hook": `{{ if ${isRestricted} }}post-install,post-upgrade{{ else }}none{{ end }}`,
     "helm.sh/hook-delete-policy": "before-hook-creation,hook-succeeded",
   };

@@ -40,8 +40,9 @@ type Settings = z.output<typeof settings>;
 const name = "zitadel";
 const database = "zitadel-database";
 const authority = "/database-authority";
-// The schema of its values refers to raw.githubusercontent.com, so Helm needs that host even for a vendored chart.
-// Chart 10 generates the key of the login, and replaces it each time Argo CD renders the chart.
+// The schema of its values refers to raw.githubusercontent.com, so Helm needs that host even for a vendored chart. The
+// default stays at chart 9, because chart 10 generates the key of the login, and replaces it each time Argo CD renders
+// the chart.
 const chart = { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.1" };
 
 export default defineAddon({
@@ -100,7 +101,9 @@ const masterkey: ExpectedSecret = {
 
 const adminSecret = "zitadel-admin";
 
-/** Zitadel adds the organization's domain to the login name of the first user. */
+/**
+ * Returns the Secret with the first user's password. Zitadel adds the organization's domain to that user's login name.
+ */
 function adminPassword({ name: cluster, domain }: ClusterFacts, { host }: Settings): ExpectedSecret {
   const loginName = `admin@${cluster}.${host ?? `auth.${domain}`}`;
   return {
@@ -185,7 +188,8 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
     // ready.
     initJob: { command: "zitadel", activeDeadlineSeconds: 900, resources: jobResources },
     setupJob: { activeDeadlineSeconds: 600, resources: jobResources },
-    // By default, the tag is the cluster's Kubernetes version, and the image is no longer published.
+    // Pin the tag of the kubectl image. By default it is the cluster's Kubernetes version, and the image is no longer
+    // published.
     tools: { kubectl: { image: { tag: imageParts("zitadel-kubectl", facts).tag } } },
     login: {
       // The login has its own image, so the digest of the server does not apply to it.
@@ -205,8 +209,8 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
 }
 
 /**
- * The chart's credentials expire at the end of 2028, and nothing renews them. No login would work after that, and the
- * set-up of a new instance would fail, because Zitadel refuses a date in the past.
+ * Replaces the chart's expiry date. Its credentials expire at the end of 2028, and nothing renews them. No login would
+ * work after that, and the set-up of a new instance would fail, because Zitadel refuses a date in the past.
  */
 const noExpiry = { ExpirationDate: "9999-12-31T23:59:59Z" };
 
