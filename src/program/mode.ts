@@ -14,7 +14,7 @@ export type Mode =
 
 /** Options of a run that `recover` starts. */
 export interface RecoveryRun {
-  /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
+  /** Whether the run only installs the lost nodes, so that an etcd snapshot can be restored. @default false */
   awaitsEtcd?: boolean;
   /** Restores lost data as of this time, in ISO 8601. @default the latest backups */
   until?: string;

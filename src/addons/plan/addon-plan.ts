@@ -39,7 +39,7 @@ export type { AddonPlan } from "../addon.ts";
 /**
  * Plans a cluster's add-ons with their values and their order.
  * @param known the catalogue; tests use another one
- * @param target where the add-ons go. For a Git repository, a missing Argo CD, Flux or Sveltos is no problem, because
+ * @param target where the add-ons go. For a Git repository, a missing Argo CD, Flux or Sveltos isn't a problem, because
  * another tool can have installed it
  * @returns the add-ons in the order in which they are applied, and all problems with paths below `orrery:cluster`. Do
  * not use the add-ons if there are problems

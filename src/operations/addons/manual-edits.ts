@@ -42,7 +42,7 @@ function keysOf(path: string): string[] {
 }
 
 function isControlled(live: KubernetesObject, keys: readonly string[]): boolean {
-  // These fields are no manual edits: a restore from a backup creates the database again with other values in them.
+  // These fields aren't manual edits: a restore from a backup creates the database again with other values in them.
   if (isDatabase(live) && ["bootstrap", "externalClusters", "backup", "plugins"].includes(keys[1] ?? "")) return true;
   const managers = (valueAt(live, ["metadata", "managedFields"]) ?? []) as { manager: string; fieldsV1?: object }[];
   const path = keys.map((key) => `f:${key}`);

@@ -53,7 +53,7 @@ export async function retainVolumes(kubeconfig: KubeconfigText, volumes: readonl
   await withKubectl(kubeconfig, "cannot set the reclaim policy of existing volumes to Retain", async (kubectl) => {
     for (const volume of volumes) {
       await kubectl(...retainArguments(volume)).catch(
-        // Backups create volumes that only exist for minutes, so a volume that is gone is no error.
+        // Backups create volumes that only exist for minutes, so a volume that is gone isn't an error.
         (error: unknown) => failedWith(error, "missing-object") || Promise.reject(error),
       );
     }

@@ -231,7 +231,7 @@ function failuresOf(
       continue;
     }
     doubts.set(reason, [...(doubts.get(reason) ?? []), result]);
-    // A rejected pod is no denial, because its admission also depends on its service account, and on the configuration
+    // A rejected pod isn't a denial, because its admission also depends on its service account, and on the configuration
     // of the control planes.
     if (!judgment.test(error) || passing.test(error) || result.kind === "Pod") continue;
     const reads = /allocate|denied|quota/.test(error) ? "anything" : "rules";

@@ -30,7 +30,7 @@ export class Renaming extends Operation<RenamingOptions> {
   async describe(): Promise<PlannedChange | undefined> {
     const found = await this.tools.use((tools) => this.inspect(tools, { isPreview: true })).catch(messageOf);
     const what = `name ${this.options.former} -> ${this.options.node.name}`;
-    // A failed check is no refusal, because previews often run without access to the nodes.
+    // A failed check isn't a refusal, because previews often run without access to the nodes.
     if (typeof found === "string") return { what, impact: "reboot", detail: `; not checked, because ${found}` };
     if (!found?.problem) return found && { what, impact: "reboot" };
     // An empty `next` means that an empty machine takes the former node's place. That refusal is provisional, because

@@ -36,7 +36,7 @@ export async function configurationFindings(
   const finding = { node: name, kind: "machine-configuration" } as const;
   const wanted = await configurationOf(name);
   if (!wanted) {
-    // Without the deployed text, a different hash is no proof: the formatting can differ, and a rotation of credentials
+    // Without the deployed text, a different hash proves nothing: the formatting can differ, and a rotation of credentials
     // cannot update the hash without that text.
     const reason = "the machine configuration may differ from the deployed one, of which the state only has a hash";
     return [{ ...finding, reason, next: () => `run \`${orrery(`up ${stack}`)}\`, which compares them` }];

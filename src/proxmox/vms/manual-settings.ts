@@ -51,7 +51,7 @@ export async function revertedSettings(
 function cpuSettings(config: VmConfig, { cpu = {} }: Vm): Setting[] {
   const { cputype, flags } = optionsIn(String(config.cpu ?? ""), "cputype");
   return [
-    // If the VM does not set these two, the provider stores its own defaults, which are no difference.
+    // If the VM does not set these two, the provider stores its own defaults, which aren't a difference.
     ["cpu", cputype || cpu.type, cpu.type],
     ["cpuunits", config.cpuunits ?? cpu.units, cpu.units],
     ["cpu flags", flags, (cpu.flags as string[] | undefined)?.join(";")],

@@ -27,7 +27,7 @@ import { downstreamPrefix } from "../plan/store-settings.ts";
 import { dataName, upgradedData, upgradeRisk } from "./upgraded-data.ts";
 
 interface UpgradeRun extends Pick<Caller, "upgradeBackups">, Pick<DataContext, "progress"> {
-  /** @default the run is no repair */
+  /** @default the run isn't a repair */
   mode?: Mode;
   deployed: Deployed;
   warn(text: string): void;

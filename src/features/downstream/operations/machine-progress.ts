@@ -67,7 +67,7 @@ export async function reportMachines(
     return unready.length > 0 ? [describeMachines(unready)] : [];
   });
   let last = "";
-  // biome-ignore lint/plugin: the timer is no request, and only rejects when the work has ended
+  // biome-ignore lint/plugin: the timer isn't a request, and only rejects when the work has ended
   while (await setTimeout(intervalMs, true, { signal, ref: false }).catch(() => false)) {
     const unmet = await stoppedBy(signal, poll);
     const text = unmet

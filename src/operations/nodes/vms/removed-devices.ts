@@ -53,7 +53,7 @@ export function lostDeviceWarnings(node: string, update: VmUpdate): Warning[] {
     const hint = kind.setting ? `; to keep it, set it in the node's \`${kind.setting}\`` : "";
     return unwanted(kind).map((device) => device + hint);
   });
-  // Only a surplus of network cards counts as a loss, because a card that gets another bridge or VLAN stays.
+  // Only a surplus of NICs counts as a loss, because a NIC that gets another bridge or VLAN stays.
   const surplus = present(cards).length - inValues(cards, next).length;
   const ofCards =
     surplus > 0 && devicesDiffer(old.networkDevices, next.networkDevices) ? unwanted(cards).slice(-surplus) : [];

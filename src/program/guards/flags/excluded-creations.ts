@@ -37,7 +37,7 @@ export class ExcludedCreations {
   }
 
   /**
-   * Notes that a resource has an ID, and so is no skipped creation: it was renamed, and the state has it under its
+   * Notes that a resource has an ID, and so isn't a skipped creation: it was renamed, and the state has it under its
    * alias.
    */
   noteId(urn: string): void {

@@ -18,7 +18,7 @@ type HooksOf = (type: string, props: pulumi.Inputs, isOwn: boolean) => Partial<R
 
 /** Calls back if a value arrives. The engine reports failed inputs and registrations. */
 function when<T>(value: Promise<T>, use: (value: T) => unknown): void {
-  // biome-ignore lint/plugin: this is no request, and the engine reports the error
+  // biome-ignore lint/plugin: this isn't a request, and the engine reports the error
   value.then(use, () => {});
 }
 
