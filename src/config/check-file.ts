@@ -233,7 +233,10 @@ function hasPlainSecret(name: string, value: unknown): boolean {
   );
 }
 
-/** Reports misplaced settings and plain secrets. Other keys are the user's own, whose project can be named `orrery`. */
+/**
+ * Reports misplaced settings and plain secrets. Other `orrery:` keys are allowed, because the user's own project can be
+ * named `orrery`.
+ */
 function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
   return Object.entries(config).flatMap(([written, value]): Problem[] => {
     const key = withoutNamedSecret(written);

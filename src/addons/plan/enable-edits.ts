@@ -15,7 +15,10 @@ export interface Choices {
   known: readonly string[];
 }
 
-/** Returns an edit for each add-on that can provide a capability without a setting that only the user knows. */
+/**
+ * Returns the edits that provide a capability without a setting that only the user knows. If an enabled add-on can
+ * provide it, no other add-on is suggested.
+ */
 export function editsFor(capability: string, choices: Choices): Edit[] {
   const { chosen, rest, facts } = choices;
   const switches = chosen.flatMap((addon) => {

@@ -6,7 +6,7 @@ import type { Deployed } from "../../model/facts.ts";
 const addon = "proxmox-csi";
 
 /**
- * Returns the storages of proxmox-csi that cannot hold disks according to `orrery:shared`. A storage that the file does
+ * Reports the storages of proxmox-csi that cannot hold disks according to `orrery:shared`. A storage that the file does
  * not list can exist in Proxmox VE, so it is accepted if a deployed cluster can already use it.
  * @param deployed undefined while the state is unknown
  */

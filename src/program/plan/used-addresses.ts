@@ -4,7 +4,8 @@ import { nodesOf } from "./host-capacity.ts";
 import { rangesOf, type Side } from "./site.ts";
 
 /**
- * Like `rangesOf`, for a cluster that shares its subnet: it lists the node addresses and the VIP instead of the subnet.
+ * Returns the address ranges that a cluster uses. Its subnet can be shared, so the list has the addresses of its nodes
+ * and its VIP instead.
  */
 export function addressesIn(side: Side, shared: SharedConfig): ReturnType<typeof rangesOf> {
   const nodes = nodesOf(side.stack, side.config, shared).flatMap(({ addresses }) => addresses);

@@ -7,8 +7,8 @@ import type { MaybeObserved, ObservedNode } from "../../model/observed.ts";
 import { offlineHint } from "../../model/offline.ts";
 
 /**
- * Returns the inputs that `maintain` and `shutdown` change, if `up` must keep them. After `resume` has moved a VM back, the
- * state can still have their values, and the provider cannot correct them before a refresh.
+ * Returns the inputs that `maintain` and `shutdown` change, if `up` must keep them. That includes a VM that `resume`
+ * has moved back: the state can still have the changed inputs, and the provider cannot correct them before a refresh.
  */
 export function heldInputs(node: ObservedNode = {}): string[] {
   const isMoved = node.live !== undefined && node.live.host !== node.host;

@@ -33,7 +33,7 @@ export function userVolumePatches(context: PatchContext, node: NodePlan): Config
 }
 
 /**
- * Returns whether a user volume gets `grow: true`, with which Talos enlarges it up to `maxSizeGiB`.
+ * Returns whether a user volume with `maxSizeGiB` gets `grow: true`, with which Talos enlarges it up to that limit.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes (`Grow`, `CompareVolumeConfigs`).
  */
 function growsToLimit(context: PatchContext, node: NodePlan, volume: string): boolean {

@@ -25,7 +25,7 @@ const recent = "--since=15m";
 
 const logsAtOnce = 4;
 
-/** Reads the log of each running external-dns, with one request while it works. */
+/** Reads the log of each running external-dns. A healthy one costs a single request. */
 export async function readDnsFaults(kubectl: Kubectl, members: readonly Member[]): Promise<PlatformFault[]> {
   const running = members
     .filter(isExternalDns)

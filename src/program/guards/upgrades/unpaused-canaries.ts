@@ -1,6 +1,6 @@
 /**
- * Guards an upgrade that cannot pause at its canaries, the nodes that are upgraded first. A pause plans the cluster
- * with its previous versions, which only a successful `up` stores in the state.
+ * Guards an upgrade that cannot pause at its canaries, the nodes that are upgraded first. To pause, Orrery keeps the
+ * other nodes on their previous versions, which only a successful `up` stores in the state.
  */
 
 import { installerOf } from "../../../../components/talos-image/image-plan.ts";
@@ -14,7 +14,7 @@ import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts"
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
- * Refuses to upgrade other nodes than the canaries after an import, or after a first `up` that has failed.
+ * After an import or a failed first `up`, refuses any upgrade except that of Talos on the canaries.
  * @param schematic ID of the Talos image of the planned release
  */
 export async function checkUnpausedUpgrade(
