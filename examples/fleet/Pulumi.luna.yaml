@@ -16,7 +16,7 @@ config:
     workers:
       wk: { count: 3 }
 
-    # Add-ons of the platform; docs/add-ons.md lists them. Every cluster also has Cilium and the Gateway API.
+    # Add-ons of the platform; docs/reference/add-ons.md lists them. Every cluster also has Cilium and the Gateway API.
     addons:
       coredns: true
       metrics-server: true

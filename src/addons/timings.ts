@@ -1,5 +1,5 @@
 /**
- * When a change of an add-on takes effect, for `docs/add-ons.md`. It covers every setting of the storage add-ons. For
+ * When a change of an add-on takes effect, for `docs/reference/add-ons.md`. It covers every setting of the storage add-ons. For
  * other add-ons, it only covers settings that their software stores, because all other settings end up in objects that
  * Kubernetes updates.
  *
@@ -83,7 +83,7 @@ const ownedRecords = [
 export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = {
   capsule: [keys("forceTenantPrefix", "unobserved", { note: "existing namespaces keep their names" })],
   "cert-manager": [
-    keys("acme.server", "listed", { note: "[renew them](traffic.md#change-the-acme-server)" }),
+    keys("acme.server", "listed", { note: "[renew them](../traffic.md#change-the-acme-server)" }),
     keys("acme.solver vault", "delayed", {
       note: "when a certificate is renewed",
       removal: "without their issuer, certificates stay in use, and expire",
@@ -95,13 +95,13 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
       note: "Services that request no fixed address can get another one",
     }),
     derived("a new address family", "unobserved", {
-      note: "[recreate the pods](networks.md#add-an-address-family)",
+      note: "[recreate the pods](../networks.md#add-an-address-family)",
     }),
   ],
   "cluster-api-operator": [keys("infrastructure", "immediately", { removal: "the provider's CRDs stay" })],
   "envoy-gateway": [
     derived("a new address family", "immediately", {
-      note: "**after you add IPv4, [recreate the Services of the gateways](networks.md#add-an-address-family)**",
+      note: "**after you add IPv4, [recreate the Services of the gateways](../networks.md#add-an-address-family)**",
     }),
   ],
   "external-dns-cloudflare": ownedRecords,
@@ -120,7 +120,7 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
   ],
   "istio-cni": [
     derived("IPv6", "delayed", {
-      note: "when its pods restart, which is part of [adding the family](networks.md#add-an-address-family)",
+      note: "when its pods restart, which is part of [adding the family](../networks.md#add-an-address-family)",
     }),
   ],
   "kube-prometheus-stack": [

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { commonOptions, type Option, verbose } from "./command-line/command.ts";
 import { commandAliases } from "./dispatch/aliases/commands.ts";
 import { flagAliases } from "./dispatch/aliases/flags.ts";
@@ -9,7 +10,7 @@ type NamedOption = [key: string, option: Option];
 const program = "npx orrery";
 const common: Record<string, Option> = { ...commonOptions, verbose };
 
-/** Returns the page `docs/commands.md`, generated from the help texts. */
+/** Returns the page `docs/reference/commands.md`, generated from the help texts. */
 export async function commandsPage(): Promise<string> {
   const entries = [...commandTable];
   const overview = [...new Set(entries.map(([, { group }]) => group))].map((group) => {
@@ -44,7 +45,7 @@ ${aliasRows(flagAliases, (key) => (key.length === 1 ? `-${key}` : `--${key}`)).j
 | \`-o json\`, \`--output json\` | \`--json\` |
 
 \`--stack luna\` is the same as naming \`luna\`, and can be given once. As in Terraform, one dash is enough: \`-json\`, \`-chdir=site\`.
-Unlike \`terraform apply\`, \`apply\` only asks before [disruptive changes](inspect.md#confirmation-prompts). Unlike Pulumi, Orrery ignores the selected stack: without a name, a command uses all stacks.
+Unlike \`terraform apply\`, \`apply\` only asks before [disruptive changes](../inspect.md#confirmation-prompts). Unlike Pulumi, Orrery ignores the selected stack: without a name, a command uses all stacks.
 
 ## Exit codes
 
@@ -96,7 +97,7 @@ function codeBlock(language: string, text: string): string {
 function prose(text: string): string {
   return text.replace(/`[^`]*`|[^\s(`]*[\w>]/g, (word) => {
     if (word.startsWith("`")) return word;
-    if (word.startsWith("docs/")) return word.replace(/^docs\/(.*)/, "[$1]($1)");
+    if (word.startsWith("docs/")) return `[${posix.basename(word)}](${posix.relative("docs/reference", word)})`;
     return /^--|^\.\w|[<~_*@]/.test(word) ? `\`${word}\`` : word;
   });
 }

@@ -2,4 +2,4 @@
 import { writeFileSync } from "node:fs";
 import { commandsPage } from "./commands-page.ts";
 
-writeFileSync(new URL("../../docs/commands.md", import.meta.url), await commandsPage());
+writeFileSync(new URL("../../docs/reference/commands.md", import.meta.url), await commandsPage());

@@ -69,7 +69,7 @@ export const manifest = z.looseObject({
 export const clusterAddon = addonSettings.extend({
   /** Delivery of this add-on; not in downstream clusters. @default the cluster's `delivery` */
   delivery: delivery.optional(),
-  /** Helm chart of your own add-on, or [another version](upgrade.md#pin-a-version) of a chart of the catalogue. */
+  /** Helm chart of your own add-on, or [another version](../upgrade.md#pin-a-version) of a chart of the catalogue. */
   chart: chartOverride
     .extend({
       /** Chart repository, or folder in a registry. It must be readable without a login. @default none: `path` is set */
@@ -83,7 +83,7 @@ export const clusterAddon = addonSettings.extend({
       path: z.string().optional(),
     })
     .optional(),
-  /** Your Kubernetes objects, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after the add-on's chart, except [Secrets from secret keys](own-charts.md#create-the-first-secret). */
+  /** Your Kubernetes objects, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after the add-on's chart, except [Secrets from secret keys](../own-charts.md#create-the-first-secret). */
   manifests: z.array(z.union([manifest, z.string()])).optional(),
   /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
   namespace: dnsLabel.optional(),
@@ -93,7 +93,7 @@ export const clusterAddon = addonSettings.extend({
   timeoutSeconds: z.int().min(10).max(86_400).optional(),
   /** Pod Security Standard of the namespace of your own add-on. @default baseline */
   podSecurity: z.enum(["privileged", "baseline", "restricted"]).optional(),
-  /** Add-ons that must be ready before this one is applied, for example to [install CRDs first](own-charts.md#install-crds-first). In downstream clusters, Argo CD retries instead of waiting. */
+  /** Add-ons that must be ready before this one is applied, for example to [install CRDs first](../own-charts.md#install-crds-first). In downstream clusters, Argo CD retries instead of waiting. */
   after: z.array(z.string()).optional(),
   /**
    * Objects that your own add-on installs, with the names of `provided`. Add-ons that need them wait for it. With `cni`, it is

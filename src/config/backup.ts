@@ -128,7 +128,7 @@ export const clusterBackup = z.strictObject({
   exclude: z.array(excludedName).optional(),
   /**
    * Volumes whose files are all replaced or mostly deleted between two backups, such as a folder with the latest dump.
-   * Orrery doesn't [check their backups for lost files](backups.md#if-a-volume-seems-emptied), so it doesn't notice if
+   * Orrery doesn't [check their backups for lost files](../backups.md#if-a-volume-seems-emptied), so it doesn't notice if
    * these volumes are emptied. @default none
    */
   changingVolumes: z.array(itemName).optional(),
@@ -149,7 +149,7 @@ export const clusterBackup = z.strictObject({
 
 export const downstreamBackup = clusterBackup.extend({
   /**
-   * ID of [its own access key](backups.md#an-access-key-for-one-cluster) for the bucket. Its secret is
+   * ID of [its own access key](../backups.md#an-access-key-for-one-cluster) for the bucket. Its secret is
    * `orrery:backupSecretKey-<cluster>`. If you set the management cluster's key ID here, this cluster gets that key,
    * and can read and delete all of the management cluster's backups.
    * @default required if the cluster has data to back up

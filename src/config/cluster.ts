@@ -155,7 +155,7 @@ export const clusterSchema = z.strictObject({
     .string()
     .regex(/^\d+[mhd]$/, "a number of minutes, hours or days, such as 24h")
     .default("24h"),
-  /** Name of the cluster. The names of its nodes begin with it, so it [cannot change later](clusters.md#rename-a-cluster). @default the stack's name */
+  /** Name of the cluster. The names of its nodes begin with it, so it [cannot change later](../clusters.md#rename-a-cluster). @default the stack's name */
   name: clusterName.optional(),
   /** Purpose of the cluster, such as `production`. */
   purpose: z.string().default(""),
@@ -193,7 +193,7 @@ export const clusterSchema = z.strictObject({
       /** NTP servers for the nodes, or PTP devices such as `/dev/ptp0`. @default `ntpServers` of `orrery:shared` */
       ntpServers: z.array(timeServer).min(1).optional(),
       /**
-       * How long a booting node [waits for an NTP server](hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
+       * How long a booting node [waits for an NTP server](../hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
        * waits indefinitely. A change needs no reboot.
        * @default 120; imported nodes, and deployed nodes until their next change, keep what they have
        */
@@ -206,7 +206,7 @@ export const clusterSchema = z.strictObject({
       etcdMetrics: z.boolean().default(true),
       /** Additional SANs (names and addresses) for the certificates. */
       certificateNames: z.array(certificateName).default([]),
-      /** Encrypts the STATE and EPHEMERAL partitions. Set it before the first `up`, because enabling it later means [wiping each node in turn](troubleshooting.md#disk-encryption). @default none */
+      /** Encrypts the STATE and EPHEMERAL partitions. Set it before the first `up`, because enabling it later means [wiping each node in turn](../troubleshooting.md#disk-encryption). @default none */
       diskEncryption: z.enum(["none", "nodeID", "tpm"]).default("none"),
       /** Mirrors of container registries, by registry. They add to those of `orrery:shared`. */
       registryMirrors: registryMirrors.default({}),
@@ -256,7 +256,7 @@ export const clusterSchema = z.strictObject({
       auditPolicy: auditPolicy.optional(),
       /**
        * Patches of the machine configuration and additional documents, for all nodes. Each is written in place, as text, or
-       * names a file, as in `["@patches/kubelet.yaml", { file: patches/gpu.yaml }]`: [patches.md](patches.md).
+       * names a file, as in `["@patches/kubelet.yaml", { file: patches/gpu.yaml }]`: [patches.md](../patches.md).
        */
       patches: z.array(patch).default([]),
       /** Patches for control plane nodes. */
@@ -267,13 +267,13 @@ export const clusterSchema = z.strictObject({
     .prefault({}),
   /**
    * Nodes that keep the configuration that they had when they were imported, without Orrery's settings for containerd, the
-   * kubelet, flags, labels and links: [import.md](import.md#kept-nodes). @default none
+   * kubelet, flags, labels and links: [import.md](../import.md#kept-nodes). @default none
    */
   kept: keptSchema.optional(),
   /** How changes are rolled out to running nodes. */
   rollout: rolloutSchema.prefault({}),
   /**
-   * Your own data for the site's backups: [backups.md](backups.md). With `false`, the cluster does not use `backup` of
+   * Your own data for the site's backups: [backups.md](../backups.md). With `false`, the cluster does not use `backup` of
    * `orrery:shared`. @default etcd, OpenBAO and the databases of add-ons
    */
   backup: z.union([z.literal(false), clusterBackup]).optional(),
@@ -289,24 +289,24 @@ export const clusterSchema = z.strictObject({
    * PVCs. `downstream/<name>` allows the deletion of a downstream cluster with all its machines,
    * `downstream/<name>/<machine>` that of one machine with its volumes, and `network.router` or
    * `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an
-   * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data or start without that PVC, or [another encryption
-   * key](enable-add-ons.md#secrets) in that Secret, or an edit that [takes it from your
-   * objects](enable-add-ons.md#edits-that-would-break-your-objects). `release/<release>/<kind>/<name>` does the same for the
-   * upgrade of [a Helm release in your program](pulumi.md#what-up-refuses). `<node>/scsi1` allows the [removal of a data
-   * disk](volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its
+   * [upgrade](../enable-add-ons.md#change-an-add-on) to delete that object with its data or start without that PVC, or [another encryption
+   * key](../enable-add-ons.md#secrets) in that Secret, or an edit that [takes it from your
+   * objects](../enable-add-ons.md#edits-that-would-break-your-objects). `release/<release>/<kind>/<name>` does the same for the
+   * upgrade of [a Helm release in your program](../pulumi.md#what-up-refuses). `<node>/scsi1` allows the [removal of a data
+   * disk](../volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its
    * volumes are unreadable. @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
   /** Known risks that you accept, by [the key](guards.md#accepted-risks) that a refusal prints: `CVE-2026-54917: true`. @default none */
   acceptRisks: z.record(z.string(), z.boolean()).optional(),
   /**
-   * Add-ons that can take over Helm releases and objects which [another tool has installed](import.md#software-that-already-runs),
+   * Add-ons that can take over Helm releases and objects which [another tool has installed](../import.md#software-that-already-runs),
    * or `downstream/<name>` for a downstream cluster. Remove the entries afterwards. @default none
    */
   adopt: z.array(z.string()).optional(),
   /**
    * Keeps the replicas of Ceph pools and of the add-ons' databases on different `hosts`, or only on different `nodes`:
-   * [volumes.md](volumes.md#copies-on-different-hosts). Set it before you move such an add-on to Git, because `render` only
+   * [volumes.md](../volumes.md#copies-on-different-hosts). Set it before you move such an add-on to Git, because `render` only
    * reads the stack file. @default `hosts` for new ones with the delivery `direct`
    */
   spreadDataOver: z.enum(["hosts", "nodes"]).optional(),

@@ -62,7 +62,7 @@ const downstreamProxmox = z.strictObject({
     .default("capmox@pve!capi"),
   /** Storage of the disks. @default the shared `diskStorage` */
   storage: z.string().optional(),
-  /** Hosts of the VMs. With [local disks](downstream-clusters.md#hosts-with-local-disks), keep their order. @default all */
+  /** Hosts of the VMs. With [local disks](../downstream-clusters.md#hosts-with-local-disks), keep their order. @default all */
   hosts: z.array(z.string()).min(1).optional(),
   /** Share of a host's memory that its VMs can have together. More than 100 overcommits it, so the host's OOM killer can stop a VM. @default 100 */
   memoryPercent: z.number().int().min(10).max(1000).optional(),
@@ -73,7 +73,7 @@ const downstreamProxmox = z.strictObject({
   pool,
   /**
    * Resource pool of new VM templates, or `false` for none. Cluster API's token can clone every VM in it. Existing templates
-   * [stay in their pool](security.md#narrow-a-token). @default orrery-templates
+   * [stay in their pool](../security.md#narrow-a-token). @default orrery-templates
    */
   templatePool: pool,
   /** Accepts an image storage that also holds backups or disks, which Cluster API's token can then read and delete. @default false */
@@ -134,7 +134,7 @@ const downstreamCluster = z.strictObject({
   writeAs: writeAs.optional(),
   /**
    * With `tenant`, Orrery prepares the namespace, credentials, add-ons and services, and a tenant creates the cluster:
-   * [downstream-clusters.md](downstream-clusters.md#self-service-for-tenants). To take the cluster over permanently, copy
+   * [downstream-clusters.md](../downstream-clusters.md#self-service-for-tenants). To take the cluster over permanently, copy
    * its spec and replace this key with `writeAs: tenant-cluster`. @default orrery
    */
   createdBy: z.enum(["orrery", "tenant"]).optional(),
@@ -165,7 +165,7 @@ const downstreamCluster = z.strictObject({
   /** Timeout for a machine to join as a node, in seconds. @default 1200 */
   startTimeoutSeconds: z.number().int().min(60).default(1200),
   /**
-   * How long a booting machine [waits for an NTP server](hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
+   * How long a booting machine [waits for an NTP server](../hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
    * waits indefinitely. A change replaces the machines.
    * @default 120; 0 with a warning on Harvester, and in a stack whose first downstream cluster was created without it
    */
@@ -190,7 +190,7 @@ const downstreamCluster = z.strictObject({
    */
   addons: downstreamAddons,
   /**
-   * Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters [from its disks](downstream-clusters.md#volumes-in-several-clusters).
+   * Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters [from its disks](../downstream-clusters.md#volumes-in-several-clusters).
    * A change replaces the machines. @default `downstream.proxmox.pool`
    */
   resourcePool: z.string().regex(poolName, "the name of a resource pool").optional(),
@@ -200,7 +200,7 @@ const downstreamCluster = z.strictObject({
    */
   allowSharedDisks: z.boolean().optional(),
   /**
-   * Secret keys of the stack that its add-ons [get unchanged](downstream-clusters.md#secrets-of-add-ons), such as
+   * Secret keys of the stack that its add-ons [get unchanged](../downstream-clusters.md#secrets-of-add-ons), such as
    * `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only
    * changes when the cluster is recreated, so its backups must be created with that one. @default none
    */
@@ -215,12 +215,12 @@ const downstreamCluster = z.strictObject({
     })
     .optional(),
   /**
-   * PostgreSQL databases by name, for which its pods get [dynamic passwords](shared-services.md#dynamic-database-passwords).
+   * PostgreSQL databases by name, for which its pods get [dynamic passwords](../shared-services.md#dynamic-database-passwords).
    * @default none
    */
   databases: z.record(dnsLabel, databaseAccess).optional(),
   /**
-   * Data to include in its [backups](backups.md#downstream-clusters), or `false` for no backups at all.
+   * Data to include in its [backups](../backups.md#downstream-clusters), or `false` for no backups at all.
    * @default only etcd and the keys, if the site has the setting `backup`
    */
   backup: z.union([z.literal(false), downstreamBackup]).optional(),
@@ -275,7 +275,7 @@ export const downstreamSchema = z.strictObject({
    */
   apps: apps.default("none"),
   /**
-   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](downstream-clusters.md#an-application-for-each-workload).
+   * With `workloads`, each file and each folder in `clusters/<name>/apps` has [its own Application](../downstream-clusters.md#an-application-for-each-workload).
    * With `single`, a cluster has one for all. Objects without a namespace go to `default`. With `workloads`, a file in that
    * folder that is not valid YAML keeps Argo CD from discovering new workloads.
    * @default single
@@ -327,7 +327,7 @@ export const downstreamSchema = z.strictObject({
    */
   kubeRoutePassthrough: z.boolean().default(false),
   /**
-   * Filters the machines on Proxmox VE with [its firewall](router.md#filter-downstream-clusters). A change replaces all machines.
+   * Filters the machines on Proxmox VE with [its firewall](../router.md#filter-downstream-clusters). A change replaces all machines.
    * If the management cluster uses SNAT, every guest behind the hosts' `addresses` can still reach the machines' APIs.
    * @default `firewall.enabled` of `orrery:shared`
    */
@@ -368,7 +368,7 @@ export const downstreamSchema = z.strictObject({
    */
   takesOver: z.boolean().default(false),
   /**
-   * Selects what [replaces control plane nodes](downstream-clusters.md#control-plane-changes-from-git-or-tenants)
+   * Selects what [replaces control plane nodes](../downstream-clusters.md#control-plane-changes-from-git-or-tenants)
    * after a change by Git or a tenant. With `up`, the next `up` replaces them and checks their health. With `provider`,
    * the Cluster API provider replaces them immediately, without a health check. To keep `provider`, set it before you change
    * `delivery`, render into an empty directory, or recover with an empty etcd.

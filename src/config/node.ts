@@ -116,7 +116,7 @@ const machineSettings = z.strictObject({
   /** Annotations of the Kubernetes node. */
   annotations: annotations.optional(),
   /**
-   * Taints of the Kubernetes node. `up` also changes them on running nodes, and [keeps those of others](clusters.md#labels-and-taints).
+   * Taints of the Kubernetes node. `up` also changes them on running nodes, and [keeps those of others](../clusters.md#labels-and-taints).
    * Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes.
    */
   taints: z
@@ -155,7 +155,7 @@ const machineSettings = z.strictObject({
   releaseKernelArguments: z.boolean().optional(),
   /**
    * Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the
-   * release as its tag. `false` overrides that of the pool. A change upgrades the node: [patches.md](patches.md#your-own-installer).
+   * release as its tag. `false` overrides that of the pool. A change upgrades the node: [patches.md](../patches.md#your-own-installer).
    * @default built from the release
    */
   installer: z.union([imageReference, versionedInstaller, z.literal(false)]).optional(),
@@ -176,7 +176,7 @@ export const nodeSettings = machineSettings.extend({
   diskGiB: z.number().int().min(1).max(9999).optional(),
   /**
    * Additional disks for the interfaces scsi1, scsi2, and so on: `[100, { sizeGiB: 400, storage: tank }]`. `none` leaves an
-   * interface empty, so that the later disks keep theirs when you [remove a disk](volumes.md#remove-a-data-disk).
+   * interface empty, so that the later disks keep theirs when you [remove a disk](../volumes.md#remove-a-data-disk).
    */
   dataDisksGiB: z
     .array(z.union([diskSize, dataDisk, noDisk]))
@@ -249,7 +249,7 @@ export const nodeOverride = nodeSettings.extend({
    * needs a device that you add in Proxmox VE. @default false
    */
   imported: z.boolean().optional(),
-  /** Leaves the node out while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */
+  /** Leaves the node out while it [waits for repair](../lost-nodes.md#a-machine-that-waits-for-repair). @default false */
   offline: z.boolean().optional(),
   /** Proxmox host of the VM. @default spread over the hosts of the pool */
   host: z.string().optional(),
@@ -320,7 +320,7 @@ export const metalNode = machineSettings.extend({
   role: z.enum(["controlplane", "worker"]),
   /** Suffix of the node: 11 to 20 for control plane nodes, 21 to 253 for workers. */
   suffix: z.number().int(),
-  /** Leaves the node out while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */
+  /** Leaves the node out while it [waits for repair](../lost-nodes.md#a-machine-that-waits-for-repair). @default false */
   offline: z.boolean().optional(),
   /** MAC address of the network interface. @default `interface`, or the only one of the machine */
   macAddress: macAddress.optional(),

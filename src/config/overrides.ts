@@ -122,7 +122,7 @@ const optionalGuards: Rule[] = [
   { paths: ofRollouts("healthChecks"), allows: "reboots without this check" },
 ];
 
-/** Paths of all settings that a preview can list. docs/guards.md#override-a-guard must describe each. */
+/** Paths of all settings that a preview can list. docs/reference/guards.md#override-a-guard must describe each. */
 export const overridePaths: readonly string[] = [...overrides, ...optionalGuards].flatMap(({ paths }) => paths);
 
 /** Returns the overrides that the next `up` obeys. @param stored settings of the last `up` */

@@ -62,7 +62,7 @@ function textProblems(text: string, path: PropertyKey[], root: unknown): Problem
 
 function hint(place: string, canRefer: boolean): string {
   if (place.startsWith("addons.") && !canRefer) {
-    return "remove it and replace the secret; docs/add-ons.md lists the secret keys of each add-on";
+    return "remove it and replace the secret; docs/reference/add-ons.md lists the secret keys of each add-on";
   }
   if (!canRefer) return "remove it and replace the secret, because this file has exposed it";
   return `write ${referenceTo("<name>")} instead, and set it: ${cli("pulumi")} config set --secret orrery:<name>`;

@@ -10,7 +10,7 @@ export const rolloutSchema = z.strictObject({
   workersAtOnce: z.number().int().min(1).optional(),
   /**
    * Nodes that are upgraded to a new release's Talos image first. The rest of the release waits until you remove this
-   * setting: [upgrade.md](upgrade.md#canary-nodes). Until then, the stack file must be valid for both releases, and other new
+   * setting: [upgrade.md](../upgrade.md#canary-nodes). Until then, the stack file must be valid for both releases, and other new
    * nodes get the previous one. @default none
    */
   canaries: z.array(z.string()).optional(),
@@ -26,7 +26,7 @@ export const rolloutSchema = z.strictObject({
   drainTimeoutSeconds: z.number().int().min(10).max(86_400).default(300),
   /**
    * PodDisruptionBudgets whose pods a drain deletes if it cannot evict them, as `<namespace>/<name>`; `*` matches any
-   * text: [upgrade.md](upgrade.md#disruption-budgets). @default none
+   * text: [upgrade.md](../upgrade.md#disruption-budgets). @default none
    */
   overrideBudgets: z
     .array(
@@ -49,7 +49,7 @@ export const rolloutSchema = z.strictObject({
   /**
    * Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is.
    * They can also be left without a node that matches their affinity.
-   * `"*"` also allows this while the volumes cannot be read: [volumes.md](volumes.md#other-drivers). @default none
+   * `"*"` also allows this while the volumes cannot be read: [volumes.md](../volumes.md#other-drivers). @default none
    */
   trustedVolumeDrivers: z
     .array(z.string().regex(/^(\*|[\w.-]+)$/, 'the name of a driver, such as csi.example.net, or "*"'))

@@ -106,14 +106,14 @@ export const releaseSchema = z.strictObject({
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
   /**
-   * Version of Orrery whose chart and image versions the clusters get: [upgrade.md](upgrade.md#defaults). `next` is
+   * Version of Orrery whose chart and image versions the clusters get: [upgrade.md](../upgrade.md#defaults). `next` is
    * only for work on Orrery.
    * @default a deployed cluster keeps its versions, and a new one gets the newest
    */
   defaults: z.enum(allDefaults).optional(),
-  /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
+  /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [upgrade.md](../upgrade.md#pin-a-version). @default those of `defaults` */
   charts: z.record(z.string(), chartVersion).optional(),
-  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. If your nodes have mixed architectures, use the digest of the image index. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
+  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. If your nodes have mixed architectures, use the digest of the image index. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [upgrade.md](../upgrade.md#pin-a-version). @default those of `defaults` */
   imageTags: z.partialRecord(z.enum(imageNames), imageTag).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
@@ -133,7 +133,7 @@ export const releaseSchema = z.strictObject({
 
 const hostSchema = z.strictObject({
   /**
-   * API endpoint of a standalone host, or of its Proxmox cluster: [hosts.md](hosts.md#standalone-hosts).
+   * API endpoint of a standalone host, or of its Proxmox cluster: [hosts.md](../hosts.md#standalone-hosts).
    * @default the shared `endpoint`
    */
   endpoint: apiUrl.optional(),
@@ -152,7 +152,7 @@ const hostSchema = z.strictObject({
   diskStorage: z.string().optional(),
   /** Storage for boot images. @default the shared `imageStorage` */
   imageStorage: z.string().optional(),
-  /** Stops copying new boot images to the host while it [waits for repair](lost-nodes.md#a-machine-that-waits-for-repair). @default false */
+  /** Stops copying new boot images to the host while it [waits for repair](../lost-nodes.md#a-machine-that-waits-for-repair). @default false */
   offline: z.boolean().optional(),
   /** Addresses of the host, for EVPN peering and firewall rules. */
   addresses: z.array(ipAddress).default([]),
@@ -375,7 +375,7 @@ export const sharedSchema = z.strictObject({
   ntpServers: z.array(timeServer).min(1).default(defaultTimeServers),
   /** Global IPv6 prefixes for clusters that are reachable from outside. Cluster C gets the /64 number C of each. */
   ipv6GlobalPrefixes: z.array(globalCidr).default([]),
-  /** The Proxmox firewall: [router.md](router.md#enable-the-firewall). */
+  /** The Proxmox firewall: [router.md](../router.md#enable-the-firewall). */
   firewall: z
     .strictObject({
       /** Enables the Proxmox firewall for the whole data center. @default false */
@@ -396,9 +396,9 @@ export const sharedSchema = z.strictObject({
   routers: z.record(dnsLabel, routerSchema).default({}),
   /** Mirrors of container registries for all clusters, by registry. A change replaces the machines of downstream clusters. */
   registryMirrors: registryMirrors.default({}),
-  /** Bucket for the backups of all clusters, and for the recovery file: [backups.md](backups.md). @default no backups */
+  /** Bucket for the backups of all clusters, and for the recovery file: [backups.md](../backups.md). @default no backups */
   backup: siteBackup.optional(),
-  /** In a terminal, `orrery` asks before it reboots, drains or deletes: [inspect.md](inspect.md#confirmation-prompts). @default true */
+  /** In a terminal, `orrery` asks before it reboots, drains or deletes: [inspect.md](../inspect.md#confirmation-prompts). @default true */
   confirm: z.boolean().optional(),
   /** Tags of all VMs. */
   tags: z.record(z.string(), z.string()).default({}),

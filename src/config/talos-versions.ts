@@ -23,7 +23,7 @@ export const talosMinors: Readonly<Record<string, Minor>> = {
 
 /**
  * The Talos that `init` proposes, with its newest patch. It is the newest minor version on which the life cycle tests
- * have passed with real nodes, see docs/tested.md.
+ * have passed with real nodes, see docs/reference/tested.md.
  */
 export const provenTalos = "v1.15.0";
 

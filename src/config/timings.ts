@@ -1,5 +1,5 @@
 /**
- * When a changed setting takes effect on a running node. `docs/configuration.md` shows these tables, and a test compares
+ * When a changed setting takes effect on a running node. `docs/reference/configuration.md` shows these tables, and a test compares
  * them with the decisions of `src/operations/configuration` and `src/proxmox`, which name their sources.
  */
 

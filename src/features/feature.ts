@@ -17,7 +17,7 @@ import type { Importing } from "./import/operations/importing.ts";
 /**
  * The default export of `feature.ts` in a feature's directory, which shows what the feature adds to a run. Each key loads
  * one part. The entry file has its keys in this order, and only imports types, because every command loads it.
- * "Add a feature" in docs/contributing.md has a complete example.
+ * "Add a feature" in docs/development/contributing.md has a complete example.
  */
 export interface Feature {
   // The steps of a run

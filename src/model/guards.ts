@@ -44,7 +44,7 @@ type Stake = "deletions" | "data" | "access" | "references" | "other";
 
 export interface GuardEntry extends Policy {
   stake: Stake;
-  /** The change that the guard refuses, for docs/guards.md. */
+  /** The change that the guard refuses, for docs/reference/guards.md. */
   refuses: string;
   /**
    * Effect of a refusal on a preview. With `warns`, the preview only fails in strict mode. With `fails`, it shows the plan and then
@@ -111,7 +111,7 @@ export const guardGroups = {
   },
   /** These guards compare the plan with the running systems. Most are entries of the tables in src/program/guards. */
   plan: {
-    "older-commit": warns(strict, "other", "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
+    "older-commit": warns(strict, "other", "a [checkout that is behind](../ci.md#work-in-a-team) the deployed changes"),
     "older-orrery": warns(strict, "other", "an older Orrery version than the one that deployed the stack"),
     endpoints: ends(atStep, "deletions", "a Proxmox VE endpoint that points to different hosts, or rejects its token"),
     "former-endpoints": ends(proven, "deletions", "removing an endpoint whose resources cannot be deleted"),

@@ -18,7 +18,7 @@ type IsConstant<T, All = T> = T extends string ? (string extends T ? false : [Al
 /** The settings of a cluster, each of which can be an input. It must be neither secret nor unknown in a preview. */
 export type ClusterInputs = { [Key in keyof ClusterArgs]: DeepInput<ClusterArgs[Key]> };
 
-/** The settings of a cluster as plain values, which docs/configuration.md lists under `orrery:cluster`. */
+/** The settings of a cluster as plain values, which docs/reference/configuration.md lists under `orrery:cluster`. */
 export interface ClusterArgs extends Settings {
   /**
    * Number from 1 to 254, unique in the site. Addresses and VM IDs follow from it, so it cannot change later.
@@ -82,7 +82,7 @@ export interface ClusterArgs extends Settings {
    */
   machine?: Settings["machine"];
   /**
-   * Add-ons by name: docs/add-ons.md. `true` or an object enables one. Declare your own in `CustomAddons`.
+   * Add-ons by name: docs/reference/add-ons.md. `true` or an object enables one. Declare your own in `CustomAddons`.
    * @default those that every cluster has, and those that `labels` select
    * @example
    * ```ts

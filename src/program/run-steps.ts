@@ -1,6 +1,6 @@
 /**
  * The steps that an optional feature, such as backups, adds to a run of the program. They are grouped by the five
- * phases in docs/design.md.
+ * phases in docs/development/design.md.
  */
 
 import type { StackReference } from "@pulumi/pulumi";

@@ -862,7 +862,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
   addons?: Addons | undefined;
   /** Removed add-ons whose volumes can be permanently deleted. By default, `up` refuses to remove an add-on with bound PVCs. `downstream/<name>` allows the deletion of a downstream cluster with all its machines, `downstream/<name>/<machine>` that of one machine with its volumes, and `network.router` or `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an upgrade (docs/enable-add-ons.md#change-an-add-on) to delete that object with its data or start without that PVC, or another encryption key (docs/enable-add-ons.md#secrets) in that Secret, or an edit that takes it from your objects (docs/enable-add-ons.md#edits-that-would-break-your-objects). `release/<release>/<kind>/<name>` does the same for the upgrade of a Helm release in your program (docs/pulumi.md#what-up-refuses). `<node>/scsi1` allows the removal of a data disk (docs/volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its volumes are unreadable. Default: none. */
   allowDataLoss?: Array<string> | undefined;
-  /** Known risks that you accept, by the key (docs/guards.md#accepted-risks) that a refusal prints: `CVE-2026-54917: true`. Default: none. */
+  /** Known risks that you accept, by the key (docs/reference/guards.md#accepted-risks) that a refusal prints: `CVE-2026-54917: true`. Default: none. */
   acceptRisks?: Record<string, boolean> | undefined;
   /** Add-ons that can take over Helm releases and objects which another tool has installed (docs/import.md#software-that-already-runs), or `downstream/<name>` for a downstream cluster. Remove the entries afterwards. Default: none. */
   adopt?: Array<string> | undefined;
@@ -870,7 +870,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
   spreadDataOver?: "hosts" | "nodes" | undefined;
   /** Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its pods. Remove it afterwards. Default: false. */
   allowNetworkPluginChange?: boolean | undefined;
-  /** Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`, `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`, `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`. `crd:<API group>` names custom resources. With `delivery:argocd` or `delivery:flux`, your own Argo CD or Flux can deliver add-ons. `alert-receiver` ends the warning about alerts without a receiver. Whatever else an add-on provides (docs/add-ons.md) is valid too, such as `kubelet-serving-certificates`. Default: none. */
+  /** Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`, `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`, `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`. `crd:<API group>` names custom resources. With `delivery:argocd` or `delivery:flux`, your own Argo CD or Flux can deliver add-ons. `alert-receiver` ends the warning about alerts without a receiver. Whatever else an add-on provides (docs/reference/add-ons.md) is valid too, such as `kubelet-serving-certificates`. Default: none. */
   provided?: Array<string> | undefined;
   /** Default delivery method for add-ons. Default: direct. */
   delivery?: "direct" | "argocd" | "flux" | "sveltos" | undefined;
@@ -1215,7 +1215,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
 }
 
 export interface AddonOptions<Settings> {
-  /** Settings of the catalogue entry; docs/add-ons.md lists them. */
+  /** Settings of the catalogue entry; docs/reference/add-ons.md lists them. */
   settings?: Settings | undefined;
   /** Chart values; they override those of the catalogue. */
   values?: Record<string, unknown> | undefined;
@@ -1227,9 +1227,9 @@ export interface AddonOptions<Settings> {
   chart?: {
     /** Exact version of the chart. It does not wait for the cluster in `after`. Default: that of the release, or of the catalogue. */
     version?: string | undefined;
-    /** Deployed version from which the chart can skip a minor version or go back, for example because that version never ran. docs/add-ons.md lists the upgrade paths. */
+    /** Deployed version from which the chart can skip a minor version or go back, for example because that version never ran. docs/reference/add-ons.md lists the upgrade paths. */
     allowFrom?: string | undefined;
-    /** Deploys a version that docs/add-ons.md lists as breaking, for example because another tool installs what it needs. Default: false. */
+    /** Deploys a version that docs/reference/add-ons.md lists as breaking, for example because another tool installs what it needs. Default: false. */
     allowBreaking?: boolean | undefined;
     /** Values of the catalogue that the chart does not get, such as `csi.provisionerReplicas`. Default: none. */
     omitValues?: Array<string> | undefined;
@@ -1256,7 +1256,7 @@ export interface AddonOptions<Settings> {
     };
     [key: string]: unknown;
   } | string> | undefined;
-  /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. docs/add-ons.md says which of the catalogue accept one. Default: that of the catalogue, or the name of your own add-on. */
+  /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. docs/reference/add-ons.md says which of the catalogue accept one. Default: that of the catalogue, or the name of your own add-on. */
   namespace?: string | undefined;
   /** From now on, Orrery neither changes nor deletes the add-on's namespace, and `render` leaves it out. Set it before you render an add-on whose namespace already exists. Default: false. */
   keepNamespace?: boolean | undefined;

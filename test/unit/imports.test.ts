@@ -45,7 +45,7 @@ describe("imports", () => {
 
   for (const folder of ["src/operations", "src/cli"]) {
     it(`inside ${folder} follow the order in contributing.md`, () => {
-      const page = readFileSync(resolve(root, "docs/contributing.md"), "utf8");
+      const page = readFileSync(resolve(root, "docs/development/contributing.md"), "utf8");
       const rows = page.matchAll(new RegExp(`^\\| \`${folder}\` \\| (\`[^|]+) \\|`, "gm"));
       const order = [...rows].flatMap(([, names]) => names.replaceAll("`", "").split(", "));
       const files = globSync(`${folder}/*/**/*.ts`, { cwd: root });

@@ -48,7 +48,7 @@ function main([name, ...others]: string[]): void {
     `preventedSince: "${name}"`,
   );
   replace("test/unit/catalogue/golden/*.yaml", ` with ${nextDefaults}:`, ` with ${name}:`);
-  replace("{examples/*/Pulumi.shared.yaml,docs/*.md}", `  defaults: ${newestDefaults}\n`, `  defaults: ${name}\n`);
+  replace("{examples/*/Pulumi.shared.yaml,docs/**/*.md}", `  defaults: ${newestDefaults}\n`, `  defaults: ${name}\n`);
 }
 
 try {

@@ -37,7 +37,7 @@ const titles: Record<Action, string> = {
 
 const cells: Record<Cell, string> = { yes: "yes", no: "**no**", any: "partly¹", all: "partly²" };
 
-/** Returns the generated sections on conditions in docs/guards.md, by marker name. */
+/** Returns the generated sections on conditions in docs/reference/guards.md, by marker name. */
 export function conditionsSections(): Record<string, string> {
   const meanings = columns.map((column) => {
     const [name, meaning, wayOut] = conditions[column];

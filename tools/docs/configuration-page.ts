@@ -8,7 +8,7 @@ import { type Commented, readComments } from "./comments.ts";
 import { type Row, type Section, sectionsOf } from "./schema-sections.ts";
 import { timingsSection } from "./timings-section.ts";
 
-/** Returns the page `docs/configuration.md`, generated from the schemas and their comments. */
+/** Returns the page `docs/reference/configuration.md`, generated from the schemas and their comments. */
 export function configurationPage(root: string): string {
   const chapters = Object.entries(configurationSections(root)).map(([key, sections]) => chapter(key, sections));
   return `${[intro, timingsSection(), ...chapters].join("\n\n")}\n`;

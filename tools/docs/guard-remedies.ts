@@ -5,11 +5,11 @@ const findState = "log in to the backend that has the state, or run `import`";
 const correctState = "run `up`, which corrects the state";
 const push = "run `up --push`";
 
-/** The usual way out of each guard's refusal, for docs/guards.md. The refusal's message has the steps for each case. */
+/** The usual way out of each guard's refusal, for docs/reference/guards.md. The refusal's message has the steps for each case. */
 export const remedies: Record<GuardName, string> = {
   "fixed-settings": "restore the old value, or destroy the cluster first",
   versions: "upgrade one minor version at a time",
-  addresses: "follow [Change addresses](networks.md#change-addresses)",
+  addresses: "follow [Change addresses](../networks.md#change-addresses)",
   "removed-clusters": keepData,
   "vm-ids": "choose another cluster ID, suffix or VM ID",
   "fixed-disks": "add a pool with the new disks, then remove the old pool",

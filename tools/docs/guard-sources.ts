@@ -1,4 +1,4 @@
-/** Finds the code of each guard, for docs/guards.md. It relies on the layout that the formatter gives the source. */
+/** Finds the code of each guard, for docs/reference/guards.md. It relies on the layout that the formatter gives the source. */
 import { globSync, readFileSync } from "node:fs";
 import { posix, resolve, sep } from "node:path";
 

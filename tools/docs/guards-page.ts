@@ -7,7 +7,7 @@ import { fillSections, markdownTable } from "./markdown.ts";
 
 const effectOnPreview = { warns: "warns", fails: "fails", ends: "aborts" };
 
-/** Returns docs/guards.md with current tables of guards and conditions. */
+/** Returns docs/reference/guards.md with current tables of guards and conditions. */
 export function withGuardTables(page: string): string {
   const sources = guardSources();
   const tables = Object.entries(guardGroups).map(([name, group]) => [`guards-${name}`, table(group, sources)]);
@@ -22,7 +22,8 @@ function table(group: Record<string, GuardEntry>, sources: ReadonlyMap<string, s
   const hasPreview = Object.values(group).some(({ preview }) => preview);
   const rows = Object.entries(group).map(([name, entry]) => {
     const files = sources.get(name);
-    if (!files) throw new Error(`no code runs the guard ${name}; see "Add a guard" in docs/contributing.md`);
+    if (!files)
+      throw new Error(`no code runs the guard ${name}; see "Add a guard" in docs/development/contributing.md`);
     const effects = [entry.preview ? effectOnPreview[entry.preview] : "not checked", effectOnPush(entry)];
     const source = files.map((file) => `\`${file}\``).join(", ");
     return [`\`${name}\``, entry.refuses, remedies[name as GuardName], ...(hasPreview ? effects : []), source];

@@ -1,4 +1,5 @@
 /** Generates the types of a cluster's settings. Types that Zod infers lose their comments in the package's declarations. */
+import { posix } from "node:path";
 import { clusterKey } from "../../src/config/index.ts";
 import type { JsonSchema } from "./stack-schema.ts";
 
@@ -72,9 +73,10 @@ function recordOf(keys: JsonSchema | undefined, value: string): string {
 /** Editors cannot follow relative links, so the comment names the page instead. */
 function commentOf({ description }: JsonSchema): string[] {
   const text = description
-    ?.replace(/\[([^\]]+)\]\(([\w-]+\.md[^)]*)\)/g, (_, label: string, page: string) =>
-      label.endsWith(".md") ? `docs/${page}` : `${label} (docs/${page})`,
-    )
+    ?.replace(/\[([^\]]+)\]\(([\w./-]+\.md[^)]*)\)/g, (_, label: string, link: string) => {
+      const page = posix.join("docs/reference", link);
+      return label.endsWith(".md") ? page : `${label} (${page})`;
+    })
     .replaceAll("*/", "*\\/");
   return text ? [`/** ${text} */`] : [];
 }

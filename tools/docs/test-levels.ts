@@ -27,11 +27,11 @@ export function testLevelOf({ name, tested }: Pick<Addon, "name" | "tested">): T
   throw new Error(`the add-on ${name} must set tested to one of ${Object.keys(testLevels).join(", ")}`);
 }
 
-/** Returns docs/tested.md with a current table of the add-ons at each level. */
+/** Returns docs/reference/tested.md with a current table of the add-ons at each level. */
 export function withTestLevels(page: string, addons: readonly Addon[]): string {
   const header = "| tested | meaning | add-ons |\n| --- | --- | --- |\n";
   const [before, after] = page.split(header);
-  if (after === undefined) throw new Error(`docs/tested.md must have a table that begins with:\n${header}`);
+  if (after === undefined) throw new Error(`docs/reference/tested.md must have a table that begins with:\n${header}`);
   const rows = Object.values(testLevels).map((level) => {
     const names = addons.filter((addon) => testLevelOf(addon) === level).map(({ name }) => `\`${name}\``);
     return `| ${level.label} | ${level.meaning} | ${names.join(", ")} |\n`;

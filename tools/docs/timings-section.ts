@@ -1,11 +1,11 @@
 import { patchTimings, settingTimings, type TimedSetting, type Timing, timings } from "../../src/config/timings.ts";
 
-/** Returns the section of `docs/configuration.md` that says when a change takes effect. */
+/** Returns the section of `docs/reference/configuration.md` that says when a change takes effect. */
 export function timingsSection(): string {
   return `## When a change takes effect
 
-After \`up\`, a node equals a new one from the same stack file. Otherwise, Orrery has refused the edit, or [lists the remaining step](inspect.md#settings-that-are-not-in-effect).
-This table has the keys of \`nodes\`, pools, \`overrides\`, \`metal\` and \`machine\`. In downstream clusters, Cluster API [replaces the machines](downstream-clusters.md#change-a-cluster) instead. Add-ons have [their own tables](add-ons.md#when-a-change-takes-effect).
+After \`up\`, a node equals a new one from the same stack file. Otherwise, Orrery has refused the edit, or [lists the remaining step](../inspect.md#settings-that-are-not-in-effect).
+This table has the keys of \`nodes\`, pools, \`overrides\`, \`metal\` and \`machine\`. In downstream clusters, Cluster API [replaces the machines](../downstream-clusters.md#change-a-cluster) instead. Add-ons have [their own tables](add-ons.md#when-a-change-takes-effect).
 
 ${table("keys", settingTimings)}
 

@@ -70,7 +70,7 @@ export function releaseChartProblems(
     if (catalogue.some((addon) => addon.name === name)) return [{ path, ...noChart }];
     const byChart = catalogue.find(({ chart }) => chart?.name === name);
     const hint = byChart ? `use the name of the add-on, ${byChart.name}` : suggestion(name, known);
-    return [{ path, message: "no such add-on", hint: hint ?? "docs/add-ons.md lists the names" }];
+    return [{ path, message: "no such add-on", hint: hint ?? "docs/reference/add-ons.md lists the names" }];
   });
   return [...problems, ...groupProblems(charts, at)];
 }

@@ -45,7 +45,7 @@ export interface Command<O extends Options = Options> {
   words?: readonly string[];
   /** Paragraphs for the help text of the command. @default none */
   details?: string;
-  /** For the help text and `docs/commands.md`. A test parses each one. */
+  /** For the help text and `docs/reference/commands.md`. A test parses each one. */
   examples: readonly Example[];
   options: O;
   /** Whether all words after the first name are names too, even those that look like options. @default false */

@@ -15,5 +15,6 @@ export function checkPulumiVariables(command: string, options: { prune?: unknown
       `${command} acts on whole stacks, and cannot obey ${restricting.join(", ")}; remove that from the environment, or use ${commandName()} exec pulumi`,
     );
   const ignored = ignoredVariables().join(", ");
-  if (ignored) process.stderr.write(`warning: Orrery ignores ${ignored}: docs/reference.md#environment-variables\n`);
+  if (ignored)
+    process.stderr.write(`warning: Orrery ignores ${ignored}: docs/reference/general.md#environment-variables\n`);
 }

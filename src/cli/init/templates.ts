@@ -189,7 +189,7 @@ config:
 
 ${nodes}${machineText(answers, entriesOf(machine))}
 
-    # Every cluster also has Cilium and the Gateway API. node_modules/orrery/docs/add-ons.md lists all add-ons.
+    # Every cluster also has Cilium and the Gateway API. node_modules/orrery/docs/reference/add-ons.md lists all add-ons.
     addons:
       coredns: true
       metrics-server: true

@@ -1,6 +1,6 @@
 /**
  * The steps before and after a Pulumi provider changes a running node. This file decides what a change needs, such as a
- * reboot. The gate (`gate.ts`) waits until the cluster can lose the node, and drains it. docs/design.md draws the path.
+ * reboot. The gate (`gate.ts`) waits until the cluster can lose the node, and drains it. docs/development/design.md draws the path.
  */
 
 import { messageOf } from "../../model/message.ts";

@@ -1,4 +1,4 @@
-/** The guards that compare a cluster's plan with what runs. See "Add a guard" in docs/contributing.md. */
+/** The guards that compare a cluster's plan with what runs. See "Add a guard" in docs/development/contributing.md. */
 
 import { join } from "node:path";
 import { type Finding, finding, refusals, warnings } from "../../model/findings.ts";

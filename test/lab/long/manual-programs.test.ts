@@ -19,7 +19,7 @@ function blocksOf(page) {
 
 // The contributor's page has an add-on for the catalogue, whose chart doesn't exist.
 const blocks = globSync(["README.md", "docs/**/*.md", "examples/*/README.md"], { cwd: projectFolder })
-  .filter((page) => page !== "docs/contributing.md")
+  .filter((page) => page !== "docs/development/contributing.md")
   .flatMap(blocksOf);
 
 const places = {

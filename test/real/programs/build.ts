@@ -8,7 +8,7 @@ import { buildFromModule } from "../../../src/setup/go.ts";
 import { toolsFolder } from "../../../src/setup/places.js";
 import { runTasks } from "../../../src/setup/progress.ts";
 
-/** A change to another project's code. docs/tested.md lists them. */
+/** A change to another project's code. docs/reference/tested.md lists them. */
 export interface Patch {
   /** Path of the Go module. */
   module: string;

@@ -1,7 +1,7 @@
 /**
  * `npm run test:real:talos [-- <files>] [--grep <part of a title>] [--prepare]` tests Orrery without `--lab` against real
  * Talos nodes. The default file is `cilium-cluster`. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64.
- * With `--prepare`, it only builds. docs/contributing.md lists the drivers and what they need.
+ * With `--prepare`, it only builds. docs/development/contributing.md lists the drivers and what they need.
  *
  * Proxmox VE is simulated, and a driver (support/driver.ts) starts a node for each of its VMs. The lab's Talos provider
  * sends its requests with talosctl. The test uses the real providers instead if they are installed, and prints their paths:

@@ -83,9 +83,9 @@ describe("the website in Chromium", () => {
     assert.deepEqual(parts, ["Get started", "Guides", "Reference", "Development"]);
   });
 
-  for (const name of ["configuration", "api", "add-ons", "commands", "reference"]) {
+  for (const name of ["configuration", "api", "add-ons", "commands", "general"]) {
     it(`shows all columns of the tables in ${name}.md at 1,300 pixels`, async () => {
-      await page.goto(`/${name}/`);
+      await page.goto(`/reference/${name}/`);
       const tables = page.locator("main table");
       assert.ok((await tables.count()) > 0);
       const overflowing = await tables.evaluateAll((all) =>

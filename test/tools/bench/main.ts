@@ -42,7 +42,7 @@ Options
   --runs <n>            number of runs; the result is the median (default 3)
   --package <tarball>   measures this package instead of the repository; writes no page
   --keep                keeps the folder with stack files, state and lab data
-  --no-page             does not write docs/benchmarks.md
+  --no-page             does not write docs/development/benchmarks.md
   --help                show this text`;
 
 const { values } = parseArgs({
@@ -142,7 +142,7 @@ async function run(): Promise<void> {
         downstream,
         tarball,
       };
-      if (hasPage) writePage(resolve(import.meta.dirname, "../../../docs/benchmarks.md"), results);
+      if (hasPage) writePage(resolve(import.meta.dirname, "../../../docs/development/benchmarks.md"), results);
       return results;
     };
     keep();

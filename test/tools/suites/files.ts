@@ -1,4 +1,4 @@
-/** Says which command runs each test file in `test/real`. docs/contributing.md describes the tags of their headers. */
+/** Says which command runs each test file in `test/real`. docs/development/contributing.md describes the tags of their headers. */
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 

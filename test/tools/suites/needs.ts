@@ -20,7 +20,7 @@ const each = (names: string[], source: Source): Record<string, Source> =>
 const kubernetesProvider = manifest.dependencies["@pulumi/kubernetes"];
 
 const sources: Record<string, Source> = {
-  // docs/contributing.md requires these, or a hosted runner of GitHub has them.
+  // docs/development/contributing.md requires these, or a hosted runner of GitHub has them.
   ...each(["docker", "git", "internet", "ip", "openssl"], {}),
   // `tools/run.js` installs it.
   chromium: {},

@@ -108,7 +108,7 @@ describe("catalogue: results for sol, luna, terra and home", () => {
       assert.equal(
         text,
         stored,
-        `if this is intended, remove ${name}.yaml and run again; see "Change what an add-on deploys" in docs/contributing.md`,
+        `if this is intended, remove ${name}.yaml and run again; see "Change what an add-on deploys" in docs/development/contributing.md`,
       );
     });
   }

@@ -72,7 +72,7 @@ describe("secrets in plain text", () => {
     },
     {
       value: { addons: { argocd: { settings: { repository: { url } } } } },
-      says: "addons.argocd.settings.repository.url: is a secret in plain text (remove it and replace the secret; docs/add-ons.md lists the secret keys of each add-on)",
+      says: "addons.argocd.settings.repository.url: is a secret in plain text (remove it and replace the secret; docs/reference/add-ons.md lists the secret keys of each add-on)",
     },
     {
       value: { addons: { minio: { values: { rootPassword: secret } } } },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { guardGroups, guards } from "../../../src/model/guards.ts";
 import { guardSources } from "../../../tools/docs/guard-sources.ts";
 
-describe("the sources in docs/guards.md", () => {
+describe("the sources in docs/reference/guards.md", () => {
   let sources: Map<string, string[]>;
   before(() => {
     sources = guardSources();

@@ -4,12 +4,13 @@ import { resolve } from "node:path";
 import { loadCommands } from "../../../src/cli/dispatch/command-table.ts";
 import { overridePaths } from "../../../src/config/overrides.ts";
 
-const read = (page: string): string => readFileSync(resolve(import.meta.dirname, "../../../docs", page), "utf8");
+const read = (page: string): string =>
+  readFileSync(resolve(import.meta.dirname, "../../../docs/reference", page), "utf8");
 const namesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = ""]) => name);
 const endsWith = (path: string, setting: string): boolean => `.${path.replace(/\.\*$/, "")}`.endsWith(`.${setting}`);
 const firstCell = /^\| `([\w.]+)/gm;
 
-describe("the overrides in docs/guards.md", () => {
+describe("the overrides in docs/reference/guards.md", () => {
   const sections = read("guards.md").split(/^#+ /m);
   const [settings = "", flags = ""] = ["Override settings\n", "Override flags\n"].map((heading) =>
     sections.find((each) => each.startsWith(heading)),

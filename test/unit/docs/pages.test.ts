@@ -16,10 +16,10 @@ import { withTestLevels } from "../../../tools/docs/test-levels.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 
-describe("docs/configuration.md", () => {
+describe("docs/reference/configuration.md", () => {
   it("matches the schemas and their comments", () => {
-    const written = readFileSync(join(root, "docs/configuration.md"), "utf8");
-    assert.equal(written, configurationPage(root), "run `npm run docs` and commit docs/configuration.md");
+    const written = readFileSync(join(root, "docs/reference/configuration.md"), "utf8");
+    assert.equal(written, configurationPage(root), "run `npm run docs` and commit docs/reference/configuration.md");
   });
 
   it("describes every key", () => {
@@ -38,11 +38,11 @@ describe("config/stack.schema.json", () => {
   }).timeout(60_000);
 });
 
-describe("docs/api.md", () => {
-  const written = readFileSync(join(root, "docs/api.md"), "utf8");
+describe("docs/reference/api.md", () => {
+  const written = readFileSync(join(root, "docs/reference/api.md"), "utf8");
 
   it("matches the public types and their comments", () => {
-    assert.equal(written, apiPage(root), "run `npm run docs` and commit docs/api.md");
+    assert.equal(written, apiPage(root), "run `npm run docs` and commit docs/reference/api.md");
   }).timeout(120_000);
 
   it("has the public members, without internal, private and inherited ones", () => {
@@ -53,11 +53,11 @@ describe("docs/api.md", () => {
   });
 });
 
-describe("docs/guards.md", () => {
-  const written = readFileSync(join(root, "docs/guards.md"), "utf8");
+describe("docs/reference/guards.md", () => {
+  const written = readFileSync(join(root, "docs/reference/guards.md"), "utf8");
 
   it("matches the guards and the table of conditions", () => {
-    assert.equal(written, withGuardTables(written), "run `npm run docs` and commit docs/guards.md");
+    assert.equal(written, withGuardTables(written), "run `npm run docs` and commit docs/reference/guards.md");
     assert.ok(written.includes(`\n${strictVariable}=1 `));
     assert.ok(written.includes(`\`${probePrefix}<stack>-<guard>\``));
   });
@@ -80,10 +80,10 @@ describe("docs/guards.md", () => {
   });
 });
 
-describe("docs/alerts.md", () => {
+describe("docs/reference/alerts.md", () => {
   it("matches the rules", () => {
-    const written = readFileSync(join(root, "docs/alerts.md"), "utf8");
-    assert.equal(written, alertsPage(), "run `npm run docs` and commit docs/alerts.md");
+    const written = readFileSync(join(root, "docs/reference/alerts.md"), "utf8");
+    assert.equal(written, alertsPage(), "run `npm run docs` and commit docs/reference/alerts.md");
   });
 
   it("has every alert that the sources define", () => {
@@ -95,12 +95,12 @@ describe("docs/alerts.md", () => {
   });
 });
 
-describe("docs/commands.md", function () {
+describe("docs/reference/commands.md", function () {
   this.timeout(60_000);
 
   it("matches the help texts", async () => {
-    const written = readFileSync(join(root, "docs/commands.md"), "utf8");
-    assert.equal(written, await commandsPage(), "run `npm run docs` and commit docs/commands.md");
+    const written = readFileSync(join(root, "docs/reference/commands.md"), "utf8");
+    assert.equal(written, await commandsPage(), "run `npm run docs` and commit docs/reference/commands.md");
   });
 
   it("has every command with its visible options and its examples", async () => {
@@ -119,14 +119,14 @@ describe("docs/commands.md", function () {
   });
 });
 
-describe("docs/add-ons.md", () => {
+describe("docs/reference/add-ons.md", () => {
   it("matches the catalogue", () => {
-    const written = readFileSync(join(root, "docs/add-ons.md"), "utf8");
-    assert.equal(written, addonsPage(root), "run `npm run docs` and commit docs/add-ons.md");
+    const written = readFileSync(join(root, "docs/reference/add-ons.md"), "utf8");
+    assert.equal(written, addonsPage(root), "run `npm run docs` and commit docs/reference/add-ons.md");
   });
 
   it("describes every setting, even when its schema is in another file", () => {
-    const page = readFileSync(join(root, "docs/add-ons.md"), "utf8");
+    const page = readFileSync(join(root, "docs/reference/add-ons.md"), "utf8");
     const settings = page.split("\n").filter((row) => row.startsWith("| `"));
     assert.ok(settings.some((row) => row.startsWith("| `keepDays`")));
     assert.deepEqual(
@@ -137,9 +137,13 @@ describe("docs/add-ons.md", () => {
   });
 });
 
-describe("docs/tested.md", () => {
+describe("docs/reference/tested.md", () => {
   it("has the level of each add-on", () => {
-    const written = readFileSync(join(root, "docs/tested.md"), "utf8");
-    assert.equal(written, withTestLevels(written, catalogue()), "run `npm run docs` and commit docs/tested.md");
+    const written = readFileSync(join(root, "docs/reference/tested.md"), "utf8");
+    assert.equal(
+      written,
+      withTestLevels(written, catalogue()),
+      "run `npm run docs` and commit docs/reference/tested.md",
+    );
   });
 });

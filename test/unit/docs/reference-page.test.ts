@@ -5,18 +5,18 @@ import { isCiliumTestedWith, kubernetesRange, supportedTalos } from "../../../sr
 
 const root = resolve(import.meta.dirname, "../../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
-const reference = read("docs/reference.md");
+const reference = read("docs/reference/general.md");
 
 function variablesIn(text: string): string[] {
   // The name of a host can follow that of the token.
   return text.match(/\b(ORRERY|PROXMOX_VE)_(API_TOKEN_|[A-Z_]+)/g) ?? [];
 }
 
-describe("docs/reference.md", () => {
+describe("docs/reference/general.md", () => {
   it("lists every variable that the manual or the help of a command tells users to set", () => {
-    const forContributors = ["docs/contributing.md", "docs/design.md"];
+    const forContributors = ["docs/development/contributing.md", "docs/development/design.md"];
     const commands = "src/{cli,features/*/cli}/commands/*.ts";
-    const files = globSync(["docs/*.md", commands, "src/proxmox/credentials.ts"], { cwd: root });
+    const files = globSync(["docs/**/*.md", commands, "src/proxmox/credentials.ts"], { cwd: root });
     const named = files.filter((file) => !forContributors.includes(file)).flatMap((file) => variablesIn(read(file)));
     const listed = variablesIn(reference);
     assert.deepEqual(

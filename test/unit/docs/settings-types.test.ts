@@ -21,8 +21,8 @@ describe(settingsTypesFile, () => {
   });
 
   it("names the pages of relative links, and lets no description end its comment", () => {
-    const description = "Matches `*/x`: [a.md](a.md#b), [the guide](c.md), [Helm](https://helm.sh).";
-    const comment = "/** Matches `*\\/x`: docs/a.md#b, the guide (docs/c.md), [Helm](https://helm.sh). */";
+    const description = "Matches `*/x`: [a.md](a.md#b), [the guide](../c.md), [Helm](https://helm.sh).";
+    const comment = "/** Matches `*\\/x`: docs/reference/a.md#b, the guide (docs/c.md), [Helm](https://helm.sh). */";
     assert.ok(withKey({ type: "integer", description }).includes(`${comment}\n  extra?: number | undefined;`));
   });
 

@@ -46,7 +46,7 @@ describe("JSON schema of stack files", function () {
 
   it("marks the add-ons that have not run as experimental, like the catalogue's page", () => {
     const { addons } = JSON.parse(read(stackSchemaFile)).properties.config.properties["orrery:cluster"].properties;
-    const rows = read("docs/add-ons.md").split("\n");
+    const rows = read("docs/reference/add-ons.md").split("\n");
     for (const { name, tested } of catalogue()) {
       const row = rows.find((line) => line.includes(`](#${name})`));
       assert.equal(addons.properties[name].description.startsWith("Experimental: "), tested === "objects", name);
@@ -58,6 +58,6 @@ describe("JSON schema of stack files", function () {
     const { properties } = JSON.parse(read(stackSchemaFile)).properties.config.properties["orrery:cluster"];
     const { all } = properties.addons.properties.reloader.anyOf[1].properties.settings.properties;
     assert.match(all.description, /^Restarts all workloads .* Default: false\.$/);
-    assert.ok(read("docs/configuration.md").includes(properties.release.description));
+    assert.ok(read("docs/reference/configuration.md").includes(properties.release.description));
   });
 });

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 const root = resolve(import.meta.dirname, "../../..");
-const manual = globSync(["docs/*.md", "examples/*/README.md"], { cwd: root });
+const manual = globSync(["docs/**/*.md", "examples/*/README.md"], { cwd: root });
 
 /** The defaults `v1.4` and "an older Orrery" of a colleague are subjects of today's product. */
 const history = [
@@ -35,7 +35,7 @@ function phrasesIn(page: string, patterns: RegExp[]): string[] {
 describe("the subjects of the manual's pages", () => {
   it("only the changelog describes earlier versions of Orrery", () => {
     // That page names the release that a test has updated.
-    const pages = ["README.md", ...manual].filter((page) => page !== "docs/tested.md");
+    const pages = ["README.md", ...manual].filter((page) => page !== "docs/reference/tested.md");
     assert.deepEqual(
       pages.flatMap((page) => phrasesIn(page, history)),
       [],
@@ -44,11 +44,11 @@ describe("the subjects of the manual's pages", () => {
   });
 
   it("only tested.md says what has run", () => {
-    const pages = manual.filter((page) => page !== "docs/tested.md");
+    const pages = manual.filter((page) => page !== "docs/reference/tested.md");
     assert.deepEqual(
       pages.flatMap((page) => phrasesIn(page, results)),
       [],
     );
-    assert.notDeepEqual(phrasesIn("docs/tested.md", results), []);
+    assert.notDeepEqual(phrasesIn("docs/reference/tested.md", results), []);
   });
 });

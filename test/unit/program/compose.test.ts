@@ -228,7 +228,7 @@ describe("a program that composes the four components, with mocks", () => {
   }
 
   it("cannot replace any output that the manual lists", () => {
-    const table = read("docs/reference.md").match(/^## Outputs\n.*?^The `shared` stack/ms)[0];
+    const table = read("docs/reference/general.md").match(/^## Outputs\n.*?^The `shared` stack/ms)[0];
     const names = table.match(/^\| `[^|]+/gm).flatMap((cell) => cell.match(/\w+/g));
     assert.deepEqual([...names, "nodeChanges"].sort(), outputNames.toSorted());
   });

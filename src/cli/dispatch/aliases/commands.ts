@@ -66,6 +66,6 @@ export const commandPointers: readonly Pointer[] = [
   ],
   [["fmt", "check", "verify"], () => `to check the stack files, use ${orrery("validate")}`],
   [["test"], () => `to try a change without hosts, use ${orrery("start <cluster>")}`],
-  [["explain"], () => "docs/configuration.md describes every key"],
-  [["repo", "search"], () => "docs/add-ons.md lists the add-ons; for other charts, see docs/own-charts.md"],
+  [["explain"], () => "docs/reference/configuration.md describes every key"],
+  [["repo", "search"], () => "docs/reference/add-ons.md lists the add-ons; for other charts, see docs/own-charts.md"],
 ];

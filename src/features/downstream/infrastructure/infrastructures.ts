@@ -1,4 +1,4 @@
-/** All infrastructures for Cluster API. docs/contributing.md lists the steps to add one. */
+/** All infrastructures for Cluster API. docs/development/contributing.md lists the steps to add one. */
 import type { Infrastructure } from "../../../config/downstream.ts";
 import { harvester } from "./harvester.ts";
 import type { ClusterApiMachines } from "./infrastructure.ts";

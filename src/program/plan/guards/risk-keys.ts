@@ -1,6 +1,6 @@
 /**
  * Lists the keys of `acceptRisks`, with which a stack file accepts a risk. `npm run docs` writes them to
- * docs/guards.md. Pure functions.
+ * docs/reference/guards.md. Pure functions.
  */
 import { advisories } from "../../../addons/versions/advisories.ts";
 import { clusterSchema } from "../../../config/cluster.ts";

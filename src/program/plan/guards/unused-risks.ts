@@ -41,7 +41,7 @@ export function unusedRiskWarnings(
     const [path, kind] = [`acceptRisks.${key}`, riskKindOf(key)];
     if (!kind) {
       const names = riskKinds.flatMap((each) => (each.key.includes("<") ? [] : each.key));
-      const hint = suggestion(key, names) ?? "remove it; docs/guards.md#accepted-risks lists the keys";
+      const hint = suggestion(key, names) ?? "remove it; docs/reference/guards.md#accepted-risks lists the keys";
       return describe({ path, message: "is not a known risk, so it accepts nothing", hint });
     }
     return kind.endsWith && isUnneeded[kind.endsWith](key)

@@ -299,7 +299,7 @@ describe("limits of charts", () => {
     assert.deepEqual(comingFrom("9.3.7", {}), []);
   });
 
-  it("exclude the Kubernetes of a new site only for the add-ons that docs/reference.md names", () => {
+  it("exclude the Kubernetes of a new site only for the add-ons that docs/reference/general.md names", () => {
     const { facts } = planOf({}, firstRelease);
     const behind = catalogue().filter(
       (addon) => minorsOutside(firstRelease.kubernetes, kubernetesOf(addon, defaultVersion(addon, facts))) > 0,

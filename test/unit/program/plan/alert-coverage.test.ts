@@ -17,7 +17,8 @@ import {
   type Rule,
 } from "../../../support/alert-topologies.ts";
 
-const documented = readFileSync(join(projectFolder, "docs/alerts.md"), "utf8").match(/(?<=^\| `)[A-Z]\w+/gm) ?? [];
+const documented =
+  readFileSync(join(projectFolder, "docs/reference/alerts.md"), "utf8").match(/(?<=^\| `)[A-Z]\w+/gm) ?? [];
 const examples = globSync("*/Pulumi.shared.yaml", { cwd: join(projectFolder, "examples") }).map(dirname);
 
 interface Due {

@@ -1,4 +1,4 @@
-/** Checks each setting of VMs against the steps in docs/contributing.md, "Add a setting of VMs". */
+/** Checks each setting of VMs against the steps in docs/development/contributing.md, "Add a setting of VMs". */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { metalNode, nodeSettings } from "../../../../src/config/node.ts";

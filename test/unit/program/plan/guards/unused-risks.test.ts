@@ -21,7 +21,7 @@ describe("a key of acceptRisks", () => {
   it("gets a warning if it is unknown, even without a state", () => {
     assert.deepEqual(warnings(accepting("exit-node", "anything", "exit-nodes", "csi-backups-nas")), [
       'acceptRisks.exit-node: is not a known risk, so it accepts nothing (did you mean "exit-nodes"?)',
-      "acceptRisks.anything: is not a known risk, so it accepts nothing (remove it; docs/guards.md#accepted-risks lists the keys)",
+      "acceptRisks.anything: is not a known risk, so it accepts nothing (remove it; docs/reference/guards.md#accepted-risks lists the keys)",
     ]);
   });
 

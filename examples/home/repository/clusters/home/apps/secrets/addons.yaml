@@ -1,4 +1,4 @@
-# The Secrets of the add-ons with `existingSecrets`. docs/add-ons.md lists the names and keys that each one expects.
+# The Secrets of the add-ons with `existingSecrets`. docs/reference/add-ons.md lists the names and keys that each one expects.
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata: { name: cloudflare-api-token, namespace: cert-manager }
