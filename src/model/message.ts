@@ -2,6 +2,13 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** Waits for `work`. If it fails, the error's message begins with `purpose`, such as "cannot read the PVs". */
+export function explained<T>(purpose: string, work: Promise<T>): Promise<T> {
+  return work.catch((error: unknown) => {
+    throw new Error(`${purpose}: ${messageOf(error)}`, { cause: error });
+  });
+}
+
 /** An error whose message ends with a hint. A caller with its own hint uses {@link withoutHint}. */
 export class HintedError extends Error {
   readonly problem: string;

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onExit } from "signal-exit";
@@ -30,7 +29,7 @@ export async function withPrivateFolder<T>(work: (folder: PrivateFolder, path: s
       {
         async write(name, content) {
           const file = join(path, name);
-          await writeFile(file, content, { mode: 0o600 });
+          writeFileSync(file, content, { mode: 0o600 });
           return file;
         },
       },
@@ -41,6 +40,11 @@ export async function withPrivateFolder<T>(work: (folder: PrivateFolder, path: s
     paths.delete(path);
     if (paths.size === 0) unwatch?.();
   }
+}
+
+/** Runs `work` with the path of a file in a private folder, and deletes it afterwards. */
+export function withPrivateFile<T>(name: string, content: string, work: (file: string) => Promise<T>): Promise<T> {
+  return withPrivateFolder(async ({ write }) => work(await write(name, content)));
 }
 
 /**

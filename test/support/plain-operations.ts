@@ -1,4 +1,4 @@
-import { withoutLock } from "../../src/operations/clients/cluster-tools.ts";
+import { withoutLock } from "../../src/operations/clients/operation.ts";
 import { gateOnly } from "../../src/operations/gate/node-changes.ts";
 
 const nothing = async () => {};

@@ -70,18 +70,24 @@ describe("imports", () => {
     assert.deepEqual(wrong, []);
   });
 
-  it("of the clients for kubectl and talosctl are only in operations, which acts on running clusters", () => {
-    const clients =
-      /from "[./]+\/operations\/clients\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|(?<!\bcli|\bimageOf)\("kubectl",/;
+  it("of the clients are only in operations: other code may pass on a LiveCluster, but composes no commands", () => {
+    const clients = [
+      /"[./]+\/(?:src\/)?operations\/clients\/(kubectl|(maintenance-)?talosctl|kubernetes-nodes|write-objects|leases)\.ts"/,
+      /\bkubectl\(|\btalosctl\.(call|tryCall)\(/,
+      /(?<!\bcli|\bimageOf)\("kubectl",/,
+    ];
     // Pulumi runs the files in `lifecycle` as programs. They cannot move, because states contain their paths.
     const files = globSync("{components,src/{program,addons,catalogue,cli,features}}/**/*.ts", {
       cwd: root,
       exclude: ["**/lifecycle/*", "src/features/*/operations"],
     });
-    assert.deepEqual(
-      files.filter((file) => clients.test(readFileSync(resolve(root, file), "utf8"))),
-      [],
-    );
+    assert.deepEqual(filesWith(files, ...clients), []);
+  });
+
+  it("of runKubectl and of the constructors of Talosctl are only in live-cluster.ts", () => {
+    const files = globSync("{components,src}/**/*.ts", { cwd: root });
+    const starts = /(?<!function )\brunKubectl\b|\bnew \w*Talosctl\(/;
+    assert.deepEqual(filesWith(files, starts), [join("src", "operations", "clients", "live-cluster.ts")]);
   });
 
   it("do not load the Pulumi SDK until an engine starts, so that unchanged stacks are skipped immediately", () => {
@@ -113,6 +119,13 @@ describe("imports", () => {
     assert.equal(stdout.trim(), "true,false", stderr);
   });
 });
+
+function filesWith(files: string[], ...patterns: RegExp[]): string[] {
+  return files.filter((file) => {
+    const text = readFileSync(resolve(root, file), "utf8");
+    return patterns.some((pattern) => pattern.test(text));
+  });
+}
 
 /** Includes imports of types, and those that load a module later. */
 function importsOf(file: string): string[] {

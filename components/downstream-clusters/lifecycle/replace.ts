@@ -6,8 +6,8 @@
 
 import { replaceMachines } from "../../../src/features/downstream/operations/replace-machines.ts";
 import type { ReplaceRequest } from "../../../src/features/downstream/operations/replace-request.ts";
-import { messageOf } from "../../../src/model/message.ts";
-import { withKubectl } from "../../../src/operations/clients/kubectl.ts";
+import { explained, messageOf } from "../../../src/model/message.ts";
+import { LiveCluster } from "../../../src/operations/clients/live-cluster.ts";
 import { endWithParent } from "../../../src/operations/hooks/end-with-parent.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
@@ -18,9 +18,8 @@ try {
     throw new Error("ORRERY_REPLACE and ORRERY_KUBECONFIG must be set; `pulumi up` runs this program");
   }
   endWithParent();
-  const done = await withKubectl(kubeconfig, "not all machines were replaced", (kubectl) =>
-    replaceMachines(kubectl, request, console.log),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const done = await explained("not all machines were replaced", replaceMachines(kubectl, request, console.log));
   console.log(
     `cluster ${request.cluster}: ${done.length > 0 ? `replaced ${done.join(", ")}` : "the machines no longer exist"}`,
   );

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { orrery } from "../../config/command-name.ts";
 import { noContexts } from "../../model/credentials.ts";
 import { isExpired } from "../../operations/certificates/valid-credentials.ts";
-import { readCredentialsWith } from "../../operations/managed/running-cluster.ts";
+import { readCredentialsWith } from "../../operations/managed/downstream-cluster.ts";
 import { sharedStack } from "../../program/names.ts";
 import { withPrivateFolder } from "../../util/private-folder.ts";
 import { stacksInBackend } from "../backend/deployed-stacks.ts";

@@ -1,6 +1,6 @@
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import type { Api, Authority } from "../../operations/certificates/rotation-record.ts";
-import type { Management } from "../../operations/managed/running-cluster.ts";
+import type { Management } from "../../operations/managed/downstream-cluster.ts";
 import type { BackupOptions } from "../../operations/snapshots/backup-options.ts";
 import type { ClusterIdentity } from "../../operations/snapshots/identity.ts";
 import type { DownstreamName } from "../project/downstream-names.ts";

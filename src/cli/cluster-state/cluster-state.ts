@@ -10,9 +10,9 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
 import { types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
-import { fetchKubeconfig } from "../../operations/certificates/fetch-kubeconfig.ts";
 import type { Api } from "../../operations/certificates/rotation-record.ts";
 import { validCredentials } from "../../operations/certificates/valid-credentials.ts";
+import { LiveCluster } from "../../operations/clients/live-cluster.ts";
 import { locatedCluster } from "../../operations/observed/addresses.ts";
 import { clusterResources, type StoredCluster, storedCluster } from "../../operations/observed/stored-state.ts";
 import { storedGroups } from "../../proxmox/stored-groups.ts";
@@ -23,7 +23,7 @@ import { clusterFiles, writeClusterFiles } from "./cluster-files.ts";
 import { settingsIn } from "./program-clusters.ts";
 
 /** Timeout for the control plane nodes to issue a kubeconfig. */
-const answerMs = 30_000;
+const answerSeconds = 30;
 
 /** Properties only read the state. Methods can ask the nodes. */
 export class ClusterState {
@@ -126,7 +126,7 @@ export class ClusterState {
     const stored = this.valid(this.outputs.kubeconfig, "kubernetes");
     if (!this.stored || this.outputs.kubeconfig) return stored;
     const cluster = await this.running();
-    const issued = await observe(() => fetchKubeconfig(cluster, AbortSignal.timeout(answerMs)));
+    const issued = await observe(() => new LiveCluster(cluster, { seconds: answerSeconds }).kubeconfig());
     return issued.isKnown ? issued.value : stored;
   }
 

@@ -2,14 +2,16 @@
 
 import { describeSetting } from "../../model/answers.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { messageOf } from "../../model/message.ts";
+import { explained, messageOf } from "../../model/message.ts";
 import { reasonOf } from "../../util/run-tool.ts";
 import { requireWithin } from "../../util/wait.ts";
 import { credentialsIn, withCredentials } from "../certificates/certificates.ts";
 import { issueCertificate } from "../certificates/client-certificate.ts";
 import type { Api, Authority } from "../certificates/rotation-record.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { fieldManager, readObject, withKubectl } from "../clients/kubectl.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
+import { fieldManager, type Kubectl, readObject } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { sendObject } from "../clients/write-objects.ts";
 import { deleteExpiredBindings } from "./bindings.ts";
 import { grantsOf, newUser, type Person, type Role } from "./roles.ts";
 
@@ -48,47 +50,52 @@ export async function issueCredentials(
   const kubeconfig = personal(issuer.kubeconfig, "kubernetes", `orrery:${role}`).replaceAll(" admin@", ` ${name}@`);
 
   if (talosconfig) await tryOnNodes({ ...cluster, talosconfig: async () => talosconfig }, role, issuer.log);
-  await withKubectl(issuer.kubeconfig, `cannot give ${name} the role ${role}`, async (kubectl, write) => {
-    await deleteExpiredBindings(kubectl);
-    for (const object of grantsOf(user, person)) {
-      if (await readObject(kubectl, object.kind.toLowerCase(), object.metadata.name)) continue;
-      await kubectl("create", "--filename", await write("object.json", JSON.stringify(object)), fieldManager);
-    }
-  });
-  await withKubectl(kubeconfig, "Kubernetes does not accept the new credentials", (kubectl) =>
+  await explained(
+    `cannot give ${name} the role ${role}`,
+    bind(LiveCluster.at(issuer.kubeconfig).kubectl, user, person),
+  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  await explained(
+    "Kubernetes does not accept the new credentials",
     requireWithin(bindingSeconds, async () => void (await kubectl("get", "nodes", "--output", "name"))),
   );
   return { kubeconfig, talosconfig };
+}
+
+async function bind(kubectl: Kubectl, user: string, person: Person): Promise<void> {
+  await deleteExpiredBindings(kubectl);
+  for (const object of grantsOf(user, person)) {
+    if (await readObject(kubectl, object.kind.toLowerCase(), object.metadata.name)) continue;
+    await sendObject(kubectl, "create", object, fieldManager);
+  }
 }
 
 /**
  * Checks that the nodes accept a talosconfig and enforce its role. With RBAC enabled, only an administrator can read a
  * machine configuration.
  */
-export function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Promise<void> {
-  return new ClusterTools(cluster).use(async ({ talosctl }) => {
-    const unrestricted: string[] = [];
-    const failures: string[] = [];
-    const unchecked: string[] = [];
-    const attempts = cluster.nodes.map(async (node) => {
-      try {
-        await talosctl.machineStatus(node);
-        if (role === "admin") return;
-        const { code, stderr } = await talosctl.tryCall(node, ["get", "machineconfig", "v1alpha1", "-o", "json"]);
-        if (code === 0) unrestricted.push(node.name);
-        else if (!/PermissionDenied|not authorized/.test(stderr)) unchecked.push(`${node.name}: ${reasonOf(stderr)}`);
-      } catch (error) {
-        failures.push(messageOf(error));
-      }
-    });
-    await Promise.all(attempts);
-    if (failures.length === cluster.nodes.length)
-      throw new Error(`no node accepts the new credentials: ${failures[0]}`);
-    if (unrestricted.length > 0) {
-      throw new Error(
-        `every talosconfig is an administrator on ${unrestricted.sort().join(", ")}; set ${describeSetting("machine.features.rbac", true)} in a patch, and deploy the cluster first`,
-      );
+export async function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Promise<void> {
+  const { talosctl } = await new LiveCluster(cluster).connect();
+  const unrestricted: string[] = [];
+  const failures: string[] = [];
+  const unchecked: string[] = [];
+  const attempts = cluster.nodes.map(async (node) => {
+    try {
+      await talosctl.machineStatus(node);
+      if (role === "admin") return;
+      const { code, stderr } = await talosctl.tryCall(node, ["get", "machineconfig", "v1alpha1", "-o", "json"]);
+      if (code === 0) unrestricted.push(node.name);
+      else if (!/PermissionDenied|not authorized/.test(stderr)) unchecked.push(`${node.name}: ${reasonOf(stderr)}`);
+    } catch (error) {
+      failures.push(messageOf(error));
     }
-    for (const failure of [...failures, ...unchecked]) log(`warning: the role was not checked on one node: ${failure}`);
   });
+  await Promise.all(attempts);
+  if (failures.length === cluster.nodes.length) throw new Error(`no node accepts the new credentials: ${failures[0]}`);
+  if (unrestricted.length > 0) {
+    throw new Error(
+      `every talosconfig is an administrator on ${unrestricted.sort().join(", ")}; set ${describeSetting("machine.features.rbac", true)} in a patch, and deploy the cluster first`,
+    );
+  }
+  for (const failure of [...failures, ...unchecked]) log(`warning: the role was not checked on one node: ${failure}`);
 }

@@ -3,7 +3,10 @@ import type { ResourceHookArgs } from "@pulumi/pulumi";
 import { cli } from "../../config/command-name.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { listObjects } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { patchObject } from "../clients/write-objects.ts";
 import { contentOf } from "./fixed-secrets.ts";
 
 const types = ["deployments", "daemonsets", "statefulsets"];
@@ -25,12 +28,14 @@ export async function restartUsers(
   const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
   const change = { spec: { template: { metadata: { annotations } } } };
   const purpose = `the Secret ${namespace}/${name} has changed, but not all pods that use it have restarted; restart them with \`${cli("kubectl")} rollout restart\``;
-  await withKubectl(kubeconfig, purpose, async (kubectl) => {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const restart = async (): Promise<void> => {
     for (const type of types) {
       const found = await listObjects<KubernetesObject>(kubectl, type, "--namespace", namespace);
       for (const { metadata } of found.filter((each) => reference.test(JSON.stringify(each.spec)))) {
-        await patchObject(kubeconfig, { type, name: metadata.name, namespace }, change);
+        await patchObject(kubectl, { type, name: metadata.name, namespace }, change);
       }
     }
-  });
+  };
+  await explained(purpose, restart());
 }

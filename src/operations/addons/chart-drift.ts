@@ -4,13 +4,14 @@
  */
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
-import { messageOf } from "../../model/message.ts";
+import { explained, messageOf } from "../../model/message.ts";
 import { joinTruncated } from "../../model/truncate-list.ts";
 import { compareObjects } from "../charts/compare.ts";
 import { idOf, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
 import { maskOf, secretsIn } from "../charts/secrecy.ts";
-import { failedWith } from "../clients/errors.ts";
-import { listType, readObject, withKubectl } from "../clients/kubectl.ts";
+import { listType } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { findObject, sendObject } from "../clients/write-objects.ts";
 import { isOfRelease, originOf, releaseAnnotations } from "../observed/origin.ts";
 import type { ReleasePlace } from "./helm-records.ts";
 import { editsOf, isDatabase, riskOf } from "./manual-edits.ts";
@@ -115,17 +116,15 @@ async function hasOtherVersion({ kubeconfig, namespace }: ReleasePlace, object: 
   const { apiVersion, kind, metadata } = object;
   if (!/\/v\d+(alpha|beta)/.test(apiVersion)) return false;
   const place = [`${kind}.${groupOf(apiVersion)}`.toLowerCase(), metadata.name];
-  return withKubectl(kubeconfig, `cannot read a ${kind}`, (kubectl) =>
-    readObject(kubectl, ...place, "--namespace", metadata.namespace ?? namespace).then(Boolean, (error: unknown) => {
-      if (failedWith(error, "missing-type")) return false;
-      throw error;
-    }),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const found = findObject(kubectl, ...place, "--namespace", metadata.namespace ?? namespace);
+  return Boolean(await explained(`cannot read a ${kind}`, found));
 }
 
 async function isAutoscaled({ kubeconfig }: ReleasePlace, { kind, metadata }: KubernetesObject): Promise<boolean> {
-  const autoscalers = await withKubectl(kubeconfig, "cannot read the autoscalers", (kubectl) =>
-    listType<KubernetesObject>(kubectl, "horizontalpodautoscalers"),
+  const autoscalers = await explained(
+    "cannot read the autoscalers",
+    listType<KubernetesObject>(LiveCluster.at(kubeconfig).kubectl, "horizontalpodautoscalers"),
   );
   // Only an autoscaler with an owner, such as KEDA, counts. A plain one never scales a workload up from zero.
   return autoscalers.some(
@@ -159,8 +158,7 @@ async function write(
     labels: { ...labels, "app.kubernetes.io/managed-by": "Helm" },
     annotations: { ...annotations, ...releaseAnnotations(name, namespace) },
   };
-  await withKubectl(kubeconfig, `cannot restore the ${titleOf(object)}`, async (kubectl, save) => {
-    const file = await save("object.json", JSON.stringify({ ...object, metadata }));
-    await kubectl(live ? "replace" : "create", "--filename", file, "--validate=false", manager);
-  });
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const sent = sendObject(kubectl, live ? "replace" : "create", { ...object, metadata }, "--validate=false", manager);
+  await explained(`cannot restore the ${titleOf(object)}`, sent);
 }

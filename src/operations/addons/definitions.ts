@@ -1,8 +1,11 @@
 /** Applies and reads the CRDs of a running cluster. */
 import { cli } from "../../config/command-name.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
+import { withPrivateFile } from "../../util/private-folder.ts";
 import { tryUntil } from "../../util/wait.ts";
-import { fieldManager, withKubectl } from "../clients/kubectl.ts";
+import { fieldManager } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { LiveObject } from "../observed/owner-inventory.ts";
 
 /**
@@ -16,17 +19,19 @@ export async function applyDefinitions(
   items: readonly unknown[],
   kubeconfig: KubeconfigText,
 ): Promise<void> {
-  await withKubectl(kubeconfig, `cannot update the definitions of add-on ${addon}`, async (kubectl, write) => {
-    const file = await write("definitions.json", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-    const timeout = `--timeout=${definitionsTimeoutSeconds}s`;
-    await kubectl("apply", "--server-side", "--force-conflicts", fieldManager, timeout, "--filename", file);
-  });
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const how = ["--server-side", "--force-conflicts", fieldManager, `--timeout=${definitionsTimeoutSeconds}s`];
+  const list = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+  const applied = withPrivateFile("definitions.json", list, (file) => kubectl("apply", ...how, "--filename", file));
+  await explained(`cannot update the definitions of add-on ${addon}`, applied);
 }
 
 /** Returns the named CRDs that exist, with their field managers. */
 export async function liveDefinitions(names: readonly string[], kubeconfig: KubeconfigText): Promise<LiveObject[]> {
   const how = ["--ignore-not-found", "--show-managed-fields", "--output", "json"];
-  const text = await withKubectl(kubeconfig, "cannot read the definitions of custom resources", (kubectl) =>
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const text = await explained(
+    "cannot read the definitions of custom resources",
     kubectl("get", "customresourcedefinitions", ...names, ...how),
   );
   if (text.trim() === "") return [];
@@ -36,7 +41,9 @@ export async function liveDefinitions(names: readonly string[], kubeconfig: Kube
 
 /** Returns the API groups of all custom resources in the cluster. */
 export async function definedGroups(kubeconfig: KubeconfigText): Promise<ReadonlySet<string>> {
-  const names = await withKubectl(kubeconfig, "cannot list the definitions of custom resources", (kubectl) =>
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const names = await explained(
+    "cannot list the definitions of custom resources",
     kubectl("get", "customresourcedefinitions", "--output", "name"),
   );
   // `customresourcedefinition.apiextensions.k8s.io/backends.gateway.envoyproxy.io`
@@ -54,10 +61,10 @@ export async function waitForType(
   timeoutSeconds: number,
   kubeconfig: KubeconfigText,
 ): Promise<void> {
+  const { kubectl } = LiveCluster.at(kubeconfig);
   const purpose = `${workload.name} has not registered ${type} after ${timeoutSeconds} seconds`;
-  await withKubectl(kubeconfig, purpose, async (kubectl) => {
-    const [problem] = await tryUntil(async () => void (await kubectl("get", type, "--output", "name")), timeoutSeconds);
-    if (problem)
-      throw new Error(`${problem}; check its pods: ${cli("kubectl")} get pods --namespace ${workload.namespace}`);
-  });
+  const poll = async () => void (await kubectl("get", type, "--output", "name"));
+  const [problem] = await explained(purpose, tryUntil(poll, timeoutSeconds));
+  const hint = `check its pods: ${cli("kubectl")} get pods --namespace ${workload.namespace}`;
+  if (problem) throw new Error(`${purpose}: ${problem}; ${hint}`);
 }

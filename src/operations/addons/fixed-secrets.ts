@@ -2,7 +2,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { isRecordedKey, type KeyRecord } from "../../model/addon-records.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../model/facts.ts";
 import { isSetByOtherTool } from "../../model/field-managers.ts";
-import { type Kubectl, readObject, withKubectl } from "../clients/kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { readObject } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { kubeconfigFor, refusalHook, type Step } from "../hooks/guard-hooks.ts";
 import { whenKnown } from "../hooks/hooks.ts";
 import { fieldOf, type KeyChange, keyProblem, placeOf, type SecretContent, textsIn } from "./key-records.ts";
@@ -31,8 +33,8 @@ export function fixedSecretsHook(
   async function liveKey(secret: ExpectedSecret, step: Step): Promise<KeyChange["live"]> {
     const config = await configuration(step);
     if (config === undefined) return undefined;
-    const read = (kubectl: Kubectl) => readObject(kubectl, "secret", secret.name, "--namespace", secret.namespace);
-    const live = await withKubectl(config, `cannot read the Secret ${placeOf(secret)}`, read);
+    const read = readObject(LiveCluster.at(config).kubectl, "secret", secret.name, "--namespace", secret.namespace);
+    const live = await explained(`cannot read the Secret ${placeOf(secret)}`, read);
     return textsIn((live ?? {}) as SecretContent)[fieldOf(secret)] ?? null;
   }
 

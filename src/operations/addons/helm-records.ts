@@ -11,6 +11,7 @@
 import { cli, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { failedWith } from "../clients/errors.ts";
 import {
   decodeRecord,
@@ -20,7 +21,9 @@ import {
   recordPrefix,
   selectorOf,
 } from "../clients/helm-storage.ts";
-import { fieldManager, type Kubectl, withKubectl } from "../clients/kubectl.ts";
+import { fieldManager, type Kubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { mergeInto, sendObject } from "../clients/write-objects.ts";
 
 export interface ReleasePlace {
   kubeconfig: KubeconfigText;
@@ -42,11 +45,11 @@ const placeholderLabel = "orrery/stand-in";
 /** Attempts to find a free revision number while other tools also write records. */
 const attempts = 5;
 
-type Work = Parameters<typeof withKubectl<void>>[2];
+type Work = (kubectl: Kubectl) => Promise<void>;
 
 /** @param purpose for the error message: `upgrade` */
 function withRelease({ kubeconfig, namespace, name }: ReleasePlace, purpose: string, work: Work): Promise<void> {
-  return withKubectl(kubeconfig, `cannot ${purpose} the Helm release ${namespace}/${name}`, work);
+  return explained(`cannot ${purpose} the Helm release ${namespace}/${name}`, work(LiveCluster.at(kubeconfig).kubectl));
 }
 
 /** @param before runs first if there are records */
@@ -67,16 +70,15 @@ export async function removeRecords(place: ReleasePlace, before?: () => Promise<
  * @throws Error with the output of kubectl
  */
 export async function protectFromUninstall(place: ReleasePlace, keep: boolean): Promise<void> {
-  await withRelease(place, "prepare the move of", async (kubectl, write) => {
+  await withRelease(place, "prepare the move of", async (kubectl) => {
     for (let attempt = 1, taken = 0; ; attempt += 1) {
       const records = await readRecords(kubectl, { release: place });
       // An interrupted run has already created the placeholder.
       if (records.some(({ metadata }) => metadata.labels[placeholderLabel] !== undefined)) return;
       if (keep) await relabel(kubectl, place.namespace, records, hiddenOwner);
       const revision = 1 + Math.max(taken, ...records.map(({ metadata }) => Number(metadata.labels.version)));
-      const file = await write("record.json", JSON.stringify(uninstalledRecord(place, revision)));
       try {
-        await kubectl("create", "--filename", file);
+        await sendObject(kubectl, "create", uninstalledRecord(place, revision));
         return;
       } catch (error) {
         // The new owner has just written a record with this name, or an interrupted run has hidden one. Try the next
@@ -160,8 +162,7 @@ const abandonedMs = 3_600_000;
  */
 export async function endInterrupted(place: ReleasePlace): Promise<void> {
   const { namespace, name } = place;
-  await withRelease(place, "upgrade", async (kubectl, write) => {
-    const where = ["--namespace", namespace];
+  await withRelease(place, "upgrade", async (kubectl) => {
     const except = ["deployed", "superseded"] as const;
     const records = await readRecords(kubectl, { release: place, except, hasManagers: true });
     if (records.some(({ metadata }) => placeholderLabel in metadata.labels)) await revertProtection(place);
@@ -172,8 +173,7 @@ export async function endInterrupted(place: ReleasePlace): Promise<void> {
           `another tool has been working on revision ${metadata.labels.version} since ${metadata.creationTimestamp}; wait until it has finished, or stop it and run: ${needsRealCluster(`helm rollback ${name} --namespace ${namespace}`)}`,
         );
       }
-      const file = await write("failed.json", JSON.stringify(failed(record)));
-      await kubectl("patch", "secrets", metadata.name, ...where, "--type", "merge", "--patch-file", file, fieldManager);
+      await mergeInto(kubectl, ["secrets", metadata.name, "--namespace", namespace], failed(record));
     }
   });
 }

@@ -1,8 +1,10 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { requireWithin } from "../../util/wait.ts";
-import { type Kubectl, listObjects, readObject, withKubectl } from "../clients/kubectl.ts";
+import { type Kubectl, listObjects, readObject } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { conditionOf, wordsOf } from "../observed/platform/conditions.ts";
 import { labelOf, unreadyOf } from "../observed/platform/readiness.ts";
 import type { SeenObject } from "../observed/platform/types.ts";
@@ -18,7 +20,9 @@ export function waitForProvider(
 ): Promise<void> {
   const { kind, metadata, spec } = provider;
   const purpose = `${kind} ${metadata.name} does not run ${valueAt(spec, ["version"])} after ${timeoutSeconds} seconds`;
-  return withKubectl(kubeconfig, purpose, (kubectl) =>
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return explained(
+    purpose,
     requireWithin(timeoutSeconds, () => unmetByProvider(kubectl, provider)),
   );
 }

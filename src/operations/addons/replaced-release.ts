@@ -5,8 +5,9 @@
 import { cli, upWithRefresh } from "../../config/command-name.ts";
 import { isProvider } from "../../model/field-managers.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { type HelmRecord, readRecords } from "../clients/helm-storage.ts";
-import { withKubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 
 interface Place {
   name: string;
@@ -15,8 +16,9 @@ interface Place {
 
 /** @throws Error with the output of kubectl */
 export function readHistory(kubeconfig: KubeconfigText, release: Place): Promise<HelmRecord[]> {
-  return withKubectl(kubeconfig, `cannot check who has installed the Helm release ${release.name}`, (kubectl) =>
-    readRecords(kubectl, { release, hasManagers: true }),
+  return explained(
+    `cannot check who has installed the Helm release ${release.name}`,
+    readRecords(LiveCluster.at(kubeconfig).kubectl, { release, hasManagers: true }),
   );
 }
 

@@ -2,7 +2,9 @@
 import { downstreamCli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { listType, withKubectl } from "../clients/kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { listType } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { VolumeObject } from "../clients/objects.ts";
 
 export interface RetainedVolumes {
@@ -17,9 +19,8 @@ export async function retainedVolumesOf(
   kubeconfig: KubeconfigText,
   { namespace, name }: { namespace: string; name: string },
 ): Promise<RetainedVolumes> {
-  const volumes = await withKubectl(kubeconfig, "cannot read the PVs", (kubectl) =>
-    listType<VolumeObject>(kubectl, "persistentvolumes"),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const volumes = await explained("cannot read the PVs", listType<VolumeObject>(kubectl, "persistentvolumes"));
   const own = volumes.filter(({ spec: { claimRef } }) => claimRef?.namespace === namespace && claimRef.name === name);
   const reserved = own.find(({ spec }) => !valueAt(spec, ["claimRef", "uid"]));
   if (reserved) return { reservedVolume: reserved.metadata.name };

@@ -1,8 +1,9 @@
 /** Reads the newest revision of each Helm release in a cluster. */
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { decodeRecord, type HelmRecord, type RecordContent, readRecords } from "../clients/helm-storage.ts";
-import { withKubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 
 /** One revision of a Helm release. Its values and its manifest can contain secrets. */
 export interface Revision {
@@ -21,8 +22,9 @@ export type RevisionOf = (name: string, namespace: string) => Revision | undefin
 
 /** @throws Error with the output of kubectl */
 export async function readRevisions(kubeconfig: KubeconfigText): Promise<RevisionOf> {
-  const records = await withKubectl(kubeconfig, "cannot read the Helm releases", (kubectl) =>
-    readRecords(kubectl, { except: ["superseded"], hasManagers: true }),
+  const records = await explained(
+    "cannot read the Helm releases",
+    readRecords(LiveCluster.at(kubeconfig).kubectl, { except: ["superseded"], hasManagers: true }),
   );
   return (name, namespace) => {
     const record = records.find(({ metadata }) => metadata.labels.name === name && metadata.namespace === namespace);

@@ -3,15 +3,16 @@
  */
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { failedWith } from "../clients/errors.ts";
-import { listObjects, readObject, withKubectl } from "../clients/kubectl.ts";
+import { listObjects, readObject } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { ClaimObject, VolumeObject, WorkloadObject } from "../clients/objects.ts";
 import { deletableVolumes, retainArguments } from "../clients/persistent-volumes.ts";
 
 export function readClaims(kubeconfig: KubeconfigText, purpose: string, namespace: string): Promise<ClaimObject[]> {
-  return withKubectl(kubeconfig, purpose, (kubectl) =>
-    listObjects<ClaimObject>(kubectl, "persistentvolumeclaims", "--namespace", namespace),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return explained(purpose, listObjects<ClaimObject>(kubectl, "persistentvolumeclaims", "--namespace", namespace));
 }
 
 export async function statefulSetNames(
@@ -19,20 +20,20 @@ export async function statefulSetNames(
   purpose: string,
   namespace: string,
 ): Promise<string[]> {
-  const found = await withKubectl(kubeconfig, purpose, (kubectl) =>
-    kubectl("get", "statefulsets", "--namespace", namespace, "--output", "name"),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const found = await explained(purpose, kubectl("get", "statefulsets", "--namespace", namespace, "--output", "name"));
   return found.split("\n").map((line) => line.replace("statefulset.apps/", ""));
 }
 
 export function readStatefulSet(kubeconfig: KubeconfigText, purpose: string, namespace: string, name: string) {
-  return withKubectl(kubeconfig, purpose, (kubectl) =>
-    readObject<WorkloadObject>(kubectl, "statefulset", name, "--namespace", namespace),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return explained(purpose, readObject<WorkloadObject>(kubectl, "statefulset", name, "--namespace", namespace));
 }
 
 export async function deleteStorageClasses(addon: string, names: string[], kubeconfig: KubeconfigText): Promise<void> {
-  await withKubectl(kubeconfig, `cannot change the storage classes of add-on ${addon}`, (kubectl) =>
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  await explained(
+    `cannot change the storage classes of add-on ${addon}`,
     kubectl("delete", "storageclasses", ...names, "--ignore-not-found"),
   );
 }
@@ -43,19 +44,22 @@ export async function readDeletableVolumes(
   storageClass: string,
   drivers: readonly string[],
 ): Promise<VolumeObject[]> {
-  const all = await withKubectl(kubeconfig, `cannot list the volumes of the storage class ${storageClass}`, (kubectl) =>
-    listObjects<VolumeObject>(kubectl, "persistentvolumes"),
+  const all = await explained(
+    `cannot list the volumes of the storage class ${storageClass}`,
+    listObjects<VolumeObject>(LiveCluster.at(kubeconfig).kubectl, "persistentvolumes"),
   );
   return deletableVolumes(all, drivers).filter(({ spec }) => spec.storageClassName === storageClass);
 }
 
 export async function retainVolumes(kubeconfig: KubeconfigText, volumes: readonly VolumeObject[]): Promise<void> {
-  await withKubectl(kubeconfig, "cannot set the reclaim policy of existing volumes to Retain", async (kubectl) => {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const retain = async (): Promise<void> => {
     for (const volume of volumes) {
       await kubectl(...retainArguments(volume)).catch(
         // Backups create volumes that only exist for minutes, so a volume that is gone isn't an error.
         (error: unknown) => failedWith(error, "missing-object") || Promise.reject(error),
       );
     }
-  });
+  };
+  await explained("cannot set the reclaim policy of existing volumes to Retain", retain());
 }

@@ -3,8 +3,8 @@
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
 import { readObject } from "../clients/kubectl.ts";
+import { LiveCluster, quick } from "../clients/live-cluster.ts";
 import type { DataObject } from "../clients/objects.ts";
-import { quickKubectl } from "../clients/query-cluster.ts";
 import { foreignText } from "../observed/platform/foreign-text.ts";
 import { parseCertificate } from "./certificates.ts";
 import { hubbleIssuer, hubbleServerSecret } from "./hubble-certificates.ts";
@@ -51,11 +51,12 @@ export async function expiringCertificates(
   nowMs: number = Date.now(),
   unread?: (warning: string) => void,
 ): Promise<string[]> {
+  const { kubectl } = LiveCluster.atFile(kubeconfig, quick);
   const warnings = addons.map(async (addon) => {
     const watched = watchedSecret(addon);
     if (!watched) return [];
     const place = ["secret", watched.secret, "--namespace", addon.namespace.name];
-    const seen = await observe(() => readObject<DataObject>(quickKubectl(kubeconfig), ...place));
+    const seen = await observe(() => readObject<DataObject>(kubectl, ...place));
     if (!seen.isKnown) {
       unread?.(`cannot check when ${watched.subject} expires: ${foreignText().line(seen.reason)}`);
       return [];

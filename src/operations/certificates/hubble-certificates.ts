@@ -4,9 +4,12 @@
  * Source: github.com/cilium/charts, cilium-1.20.0.tgz: templates/_helpers.tpl (`cilium.ca.setup`), hubble/tls-helm/.
  */
 import { valueAt } from "../../config/schema-tree.ts";
+import { explained } from "../../model/message.ts";
 import type { ReleasePlace } from "../addons/helm-records.ts";
-import { patchObject, readObject, withKubectl } from "../clients/kubectl.ts";
+import { type Kubectl, readObject } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { DataObject } from "../clients/objects.ts";
+import { patchObject } from "../clients/write-objects.ts";
 import { parseCertificate } from "./certificates.ts";
 import { extendCertificate } from "./client-certificate.ts";
 
@@ -40,29 +43,31 @@ export function hubbleIssuer(values: unknown): unknown {
  */
 export async function dueRenewals({ kubeconfig, namespace }: ReleasePlace, values: unknown): Promise<Renewal[]> {
   if (hubbleIssuer(values) !== "helm" || valueAt(values, ["tls", "ca", "cert"])) return [];
-  return withKubectl(kubeconfig, "cannot read their Secrets", async (kubectl) => {
-    const read = (name: string) => readObject<DataObject>(kubectl, "secret", name, "--namespace", namespace);
-    const authority = await read(caSecret);
-    const ca = parseCertificate(authority?.data?.["ca.crt"]);
-    const caKey = authority?.data?.["ca.key"];
-    // The chart also uses a CA that the user has put into this Secret. Only the chart's own self-signed CA is renewed.
-    if (!caKey || ca?.subject !== "CN=Cilium CA" || !ca.verify(ca.publicKey)) return [];
+  return explained("cannot read their Secrets", readRenewals(LiveCluster.at(kubeconfig).kubectl, namespace, values));
+}
 
-    const renewalOf = (secret: DataObject | undefined, key: string, settings: string[]): Renewal[] => {
-      const certificate = parseCertificate(secret?.data?.[key]);
-      if (!secret || !certificate?.verify(ca.publicKey)) return [];
-      const days = Number(valueAt(values, [...settings, "certValidityDuration"]));
-      const isDue = certificate.validToDate.getTime() - Date.now() < (days / 3) * 86_400_000;
-      if (!isDue) return [];
-      // With `resourceVersion`, the patch fails if the Secret has got another key meanwhile.
-      const { name, resourceVersion } = secret.metadata;
-      const patch = { metadata: { resourceVersion }, data: { [key]: extendCertificate(certificate, caKey, days) } };
-      return [{ secret: name, apply: () => patchObject(kubeconfig, { type: "secret", name, namespace }, patch) }];
-    };
-    const issued = await Promise.all(issuedSecrets.map(read));
-    return [
-      ...renewalOf(authority, "ca.crt", ["tls", "ca"]),
-      ...issued.flatMap((secret) => renewalOf(secret, "tls.crt", ["hubble", "tls", "auto"])),
-    ];
-  });
+async function readRenewals(kubectl: Kubectl, namespace: string, values: unknown): Promise<Renewal[]> {
+  const read = (name: string) => readObject<DataObject>(kubectl, "secret", name, "--namespace", namespace);
+  const authority = await read(caSecret);
+  const ca = parseCertificate(authority?.data?.["ca.crt"]);
+  const caKey = authority?.data?.["ca.key"];
+  // The chart also uses a CA that the user has put into this Secret. Only the chart's own self-signed CA is renewed.
+  if (!caKey || ca?.subject !== "CN=Cilium CA" || !ca.verify(ca.publicKey)) return [];
+
+  const renewalOf = (secret: DataObject | undefined, key: string, settings: string[]): Renewal[] => {
+    const certificate = parseCertificate(secret?.data?.[key]);
+    if (!secret || !certificate?.verify(ca.publicKey)) return [];
+    const days = Number(valueAt(values, [...settings, "certValidityDuration"]));
+    const isDue = certificate.validToDate.getTime() - Date.now() < (days / 3) * 86_400_000;
+    if (!isDue) return [];
+    // With `resourceVersion`, the patch fails if the Secret has got another key meanwhile.
+    const { name, resourceVersion } = secret.metadata;
+    const patch = { metadata: { resourceVersion }, data: { [key]: extendCertificate(certificate, caKey, days) } };
+    return [{ secret: name, apply: () => patchObject(kubectl, { type: "secret", name, namespace }, patch) }];
+  };
+  const issued = await Promise.all(issuedSecrets.map(read));
+  return [
+    ...renewalOf(authority, "ca.crt", ["tls", "ca"]),
+    ...issued.flatMap((secret) => renewalOf(secret, "tls.crt", ["hubble", "tls", "auto"])),
+  ];
 }

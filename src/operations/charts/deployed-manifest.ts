@@ -1,7 +1,8 @@
 import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { decodeRecord, readRecords } from "../clients/helm-storage.ts";
-import { withKubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { objectsIn, type ParsedDocuments } from "./manifest.ts";
 
 /**
@@ -17,7 +18,9 @@ export async function deployedManifest(
 ): Promise<KubernetesObject[] | undefined> {
   // Accept any value of the label `owner`. After an interrupted move of the add-on to another installer, such as Flux,
   // it is not `helm` until the upgrade begins.
-  const records = await withKubectl(kubeconfig, `cannot read the Helm release ${namespace}/${name}`, (kubectl) =>
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const records = await explained(
+    `cannot read the Helm release ${namespace}/${name}`,
     readRecords(kubectl, { release: { name, namespace }, owner: "any", except: ["superseded", "uninstalled"] }),
   );
   const record = records.find(({ metadata }) => metadata.labels.status === "deployed") ?? records[0];

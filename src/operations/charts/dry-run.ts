@@ -2,8 +2,10 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
+import { withPrivateFile } from "../../util/private-folder.ts";
 import { ToolError } from "../../util/run-tool.ts";
-import { withKubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { idOf, itemsOf, ownAnnotations } from "./manifest.ts";
 
 /** Returns the cluster's version of an object of a chart. */
@@ -117,22 +119,20 @@ export async function send(
 ): Promise<Answer> {
   if (objects.length === 0) return { found: () => undefined, errors: [], logs: [], warnings: [] };
   let notices = "";
-  const { stdout, stderr } = await withKubectl(
-    kubeconfig,
-    "cannot check the chart",
-    async (kubectl, write) => {
-      const file = await write("objects.yaml", objects.map((object) => `---\n${JSON.stringify(object)}\n`).join(""));
-      try {
-        return { stdout: await kubectl(verb, "--filename", file, ...flags, "--output", "json"), stderr: "" };
-      } catch (error) {
-        if (!(error instanceof ToolError) || !error.answer?.stderr.trim()) throw error;
-        return { ...error.answer, stderr: error.stderr.replaceAll(` "${file}"`, "") };
-      }
-    },
-    (text) => {
-      notices = text;
-    },
-  );
+  const onWarnings = (text: string): void => {
+    notices = text;
+  };
+  const { kubectl } = LiveCluster.at(kubeconfig, { onWarnings });
+  const content = objects.map((object) => `---\n${JSON.stringify(object)}\n`).join("");
+  const sent = withPrivateFile("objects.yaml", content, async (file) => {
+    try {
+      return { stdout: await kubectl(verb, "--filename", file, ...flags, "--output", "json"), stderr: "" };
+    } catch (error) {
+      if (!(error instanceof ToolError) || !error.answer?.stderr.trim()) throw error;
+      return { ...error.answer, stderr: error.stderr.replaceAll(` "${file}"`, "") };
+    }
+  });
+  const { stdout, stderr } = await explained("cannot check the chart", sent);
   const printed = stdout.split(/^(?=\{)/m).flatMap((text) => (text.trim() ? itemsOf(JSON.parse(text)) : []));
   const byId = new Map(printed.map((object) => [idOf(object), object]));
   const lines = stderr.split("\n").filter((line) => line.trim() && !line.startsWith("Warning:"));

@@ -6,8 +6,11 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { type Kubectl, listObjects } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { ClaimObject } from "../clients/objects.ts";
+import { patchObject } from "../clients/write-objects.ts";
 import { isOfRelease, originOf } from "../observed/origin.ts";
 import { keptInUpgrades } from "../observed/storage/claimed-volumes.ts";
 import { withOwners } from "./losses.ts";
@@ -42,21 +45,16 @@ function isPartOf(release: ReleaseOwner, object: KubernetesObject): boolean {
  * @throws Error with the output of kubectl
  */
 export async function keepClaims(kubeconfig: KubeconfigText, releases: readonly ReleaseOwner[]): Promise<void> {
-  const { claims, namespaces } = await withKubectl(kubeconfig, "cannot protect the claims", async (kubectl) => {
-    const all = await listObjects<ClaimObject & KubernetesObject>(
-      kubectl,
-      "persistentvolumeclaims",
-      "--all-namespaces",
-    );
-    const claims = all.filter(({ status }) => status?.phase === "Bound");
-    return { claims, namespaces: claims.length > 0 ? await listObjects<KubernetesObject>(kubectl, "namespaces") : [] };
-  });
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const all = await listed<ClaimObject & KubernetesObject>(kubectl, "persistentvolumeclaims", "--all-namespaces");
+  const claims = all.filter(({ status }) => status?.phase === "Bound");
+  const namespaces = claims.length > 0 ? await listed(kubectl, "namespaces") : [];
   const used = namespaces.filter(({ metadata: { name } }) =>
     claims.some(({ metadata }) => metadata.namespace === name),
   );
   const owned = claims.filter(({ metadata }) => metadata.ownerReferences?.length);
   const owners = (await withOwners(kubeconfig, owned)).flat();
-  const objects = [...claims, ...used, ...owners, ...(await definitionsOf(kubeconfig, owners))];
+  const objects = [...claims, ...used, ...owners, ...(await definitionsOf(kubectl, owners))];
   for (const object of new Map(objects.map((each) => [idOf(each), each])).values()) {
     const release = releases.find((each) => isPartOf(each, object));
     if (release && !isKeptBy(release, object)) await keepObject(kubeconfig, release, object);
@@ -74,17 +72,16 @@ export async function keepObject(
     ? { [argoOptions]: options }
     : { [helmPolicy]: "keep", [keptInUpgrades]: "true" };
   const type = [object.kind.toLowerCase(), groupOf(object.apiVersion)].filter(Boolean).join(".");
-  await patchObject(kubeconfig, { ...object.metadata, type }, { metadata: { annotations } });
+  await patchObject(LiveCluster.at(kubeconfig).kubectl, { ...object.metadata, type }, { metadata: { annotations } });
 }
 
-async function definitionsOf(
-  kubeconfig: KubeconfigText,
-  objects: readonly KubernetesObject[],
-): Promise<KubernetesObject[]> {
+function listed<T = KubernetesObject>(kubectl: Kubectl, ...args: string[]): Promise<T[]> {
+  return explained("cannot protect the claims", listObjects<T>(kubectl, ...args));
+}
+
+async function definitionsOf(kubectl: Kubectl, objects: readonly KubernetesObject[]): Promise<KubernetesObject[]> {
   if (objects.every(isBuiltIn)) return [];
-  const all = await withKubectl(kubeconfig, "cannot protect the claims", (kubectl) =>
-    listObjects<KubernetesObject>(kubectl, "customresourcedefinitions"),
-  );
+  const all = await listed(kubectl, "customresourcedefinitions");
   return all.filter(({ spec }) =>
     objects.some(
       ({ apiVersion, kind }) =>

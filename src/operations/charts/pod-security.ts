@@ -5,7 +5,9 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { listObjects, withKubectl } from "../clients/kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { listObjects } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { send } from "./dry-run.ts";
 import { isBuiltIn, titleOf } from "./manifest.ts";
 
@@ -32,9 +34,8 @@ export async function tryPods(
     (each) => templateOf(each) && levelIn(planned, each.metadata.namespace) !== "privileged",
   );
   if (workloads.length === 0) return answers;
-  const live = await withKubectl(kubeconfig, "cannot list the namespaces", (kubectl) =>
-    listObjects<KubernetesObject>(kubectl, "namespaces"),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const live = await explained("cannot list the namespaces", listObjects<KubernetesObject>(kubectl, "namespaces"));
   for (const [own = "", group] of Map.groupBy(workloads, ({ metadata }) => metadata.namespace)) {
     const level = levelIn(planned, own);
     // If a namespace doesn't have its planned level yet, the dry run uses another namespace with that level.

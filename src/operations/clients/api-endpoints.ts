@@ -1,6 +1,5 @@
 import { ToolError, ToolTimeout } from "../../util/run-tool.ts";
 import { isConnectionError, reasonOf } from "../../util/tool-errors.ts";
-import type { Kubectl } from "./kubectl.ts";
 import type { NodeAddress } from "./talosctl.ts";
 
 /**
@@ -26,23 +25,21 @@ export class ApiEndpoints {
     this.controlPlanes = controlPlanes;
   }
 
-  /** Returns a kubectl that tries the other addresses after a connection error, unless a command names its server. */
-  withFallback(kubectl: Kubectl): Kubectl {
-    return async (...args) => {
-      if (args.includes("--server")) return kubectl(...args);
-      let first: unknown;
-      for (const node of new Set([this.lastAnswered, undefined, ...this.controlPlanes])) {
-        try {
-          const output = await kubectl(...args, ...(node ? serverFlags(node.address) : []));
-          this.lastAnswered = node;
-          return output;
-        } catch (error) {
-          if (!isUnreachable(error)) throw error;
-          first ??= error;
-        }
+  /** Sends a command, and tries the other addresses after a connection error, unless the command names its server. */
+  async ask(args: string[], send: (args: string[]) => Promise<string>): Promise<string> {
+    if (args.includes("--server")) return send(args);
+    let first: unknown;
+    for (const node of new Set([this.lastAnswered, undefined, ...this.controlPlanes])) {
+      try {
+        const output = await send([...args, ...(node ? serverFlags(node.address) : [])]);
+        this.lastAnswered = node;
+        return output;
+      } catch (error) {
+        if (!isUnreachable(error)) throw error;
+        first ??= error;
       }
-      throw first;
-    };
+    }
+    throw first;
   }
 }
 

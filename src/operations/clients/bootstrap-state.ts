@@ -1,5 +1,8 @@
 /** Asks control planes whether they belong to an etcd cluster. */
+import { observe } from "../../model/observation.ts";
 import type { Unmet } from "../../util/wait.ts";
+import { controlPlanesOf } from "./cluster-nodes.ts";
+import type { Tools } from "./live-cluster.ts";
 import { unmetBy } from "./progress.ts";
 import type { NodeAddress, Talosctl } from "./talosctl.ts";
 
@@ -28,4 +31,15 @@ export async function bootstrapState(controlPlanes: NodeAddress[], talosctl: Tal
   const states = await Promise.all(controlPlanes.map((node) => etcdState(talosctl, node)));
   if (states.some(({ state }) => state === "has-cluster")) return "has-cluster";
   return states.every(({ state }) => state === "empty") ? "empty" : "not-ready";
+}
+
+/** Returns whether an interrupted first `up` has left nodes without a cluster, so there is nothing to protect. */
+export async function isUnbootstrapped(tools: Pick<Tools, "cluster" | "talosctl">): Promise<boolean> {
+  const { cluster, talosctl } = tools;
+  const isEmpty = async (node: NodeAddress) => {
+    if ((await bootstrapState([node], talosctl)) === "empty") return true;
+    const stage = await observe(() => talosctl.stage(node));
+    return stage.isKnown && ["maintenance", "installing"].includes(stage.value);
+  };
+  return (await Promise.all(controlPlanesOf(cluster.nodes).map(isEmpty))).every(Boolean);
 }

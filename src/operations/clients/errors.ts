@@ -4,6 +4,7 @@
  * (`mappingFor`); github.com/siderolabs/talos, v1.14.1: internal/app/machined; Go's crypto/tls, crypto/x509 and syscall.
  */
 import { messageOf } from "../../model/message.ts";
+import { ToolError } from "../../util/run-tool.ts";
 
 const kinds = {
   // Answers of Kubernetes.
@@ -43,6 +44,17 @@ type ErrorKind = keyof typeof kinds;
  */
 export function failedWith(error: unknown, ...wanted: [ErrorKind, ...ErrorKind[]]): boolean {
   return wanted.some((kind) => kinds[kind].test(messageOf(error)));
+}
+
+/** Returns the resource type that kubectl reports as missing, without its group. */
+export function missingType(error: unknown): string | undefined {
+  return /resource type "(\w+)/.exec(messageOf(error))?.[1];
+}
+
+/** For `catch`: returns null if a tool has failed or is missing, and throws any other error. */
+export function ignoreToolError(error: unknown): null {
+  if (error instanceof ToolError) return null;
+  throw error;
 }
 
 /**

@@ -1,7 +1,5 @@
-import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
-import { messageOf } from "../../model/message.ts";
-import { type PrivateFolder, withPrivateFolder } from "../../util/private-folder.ts";
-import { run, ToolError } from "../../util/run-tool.ts";
+import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { run, ToolError, type ToolResult } from "../../util/run-tool.ts";
 import { commandOf, withoutNoise } from "../../util/tool-errors.ts";
 import { discoveryFailure, failedWith } from "./errors.ts";
 
@@ -12,79 +10,36 @@ import { discoveryFailure, failedWith } from "./errors.ts";
  */
 export const fieldManager = "--field-manager=orrery";
 
+const server = "Kubernetes";
+
+/** Returns whether kubectl has failed with a message, as opposed to a timeout or a failed request for the kubeconfig. */
+export function isKubectlFailure(error: unknown): error is ToolError & { answer: ToolResult } {
+  return error instanceof ToolError && error.answer !== undefined && (error.server ?? server) === server;
+}
+
 export type Kubectl = (...args: string[]) => Promise<string>;
 
 /**
- * Returns kubectl with the given credentials.
+ * Starts kubectl for `LiveCluster`, with a time limit of 60 seconds.
  * @param kubeconfig path of the file: arguments are visible to every user of the machine
- * @param onStderr receives the error output of a command that has succeeded, which has the server's warnings
  */
-export function kubectlFor(
+export async function runKubectl(
   kubeconfig: KubeconfigPath,
+  args: string[],
   signal?: AbortSignal,
-  onStderr?: (text: string) => void,
-): Kubectl {
-  return async (...args) => {
-    // Allow more time than `--timeout`, so that kubectl can end by itself and report what it has waited for.
-    const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
-    const timeoutSeconds = Math.max(60, Number(limit) + 30);
-    const what = `kubectl ${commandOf(args)}`;
-    const server = "Kubernetes";
-    const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], {
-      timeoutSeconds,
-      signal,
-      what,
-      server,
-    });
-    if (answer.code === 0) {
-      onStderr?.(answer.stderr);
-      return answer.stdout;
-    }
-    const reason = discoveryFailure(args, answer.stderr) ?? withoutNoise(answer.stderr);
-    throw new ToolError(reason || `kubectl ended with ${answer.code}`, answer, server);
-  };
-}
-
-/**
- * Runs `work` with kubectl, and deletes the credentials afterwards.
- * @throws Error that begins with `purpose` and ends with the output of kubectl
- */
-export async function withKubectl<T>(
-  kubeconfig: KubeconfigText,
-  purpose: string,
-  work: (kubectl: Kubectl, write: PrivateFolder["write"]) => Promise<T>,
-  onStderr?: (text: string) => void,
-): Promise<T> {
-  try {
-    return await withPrivateFolder(async ({ write }) =>
-      work(kubectlFor(await write("kubeconfig", kubeconfig), undefined, onStderr), write),
-    );
-  } catch (error) {
-    throw new Error(`${purpose}: ${messageOf(error)}`, { cause: error });
+  onWarnings?: (text: string) => void,
+): Promise<string> {
+  // Allow more time than `--timeout`, so that kubectl can end by itself and report what it has waited for.
+  const [limit = "0"] = args.flatMap((arg) => /^--timeout=(\d+)s$/.exec(arg)?.[1] ?? []);
+  const timeoutSeconds = Math.max(60, Number(limit) + 30);
+  const what = `kubectl ${commandOf(args)}`;
+  const answer = await run("kubectl", ["--kubeconfig", kubeconfig, ...args], { timeoutSeconds, signal, what, server });
+  if (answer.code === 0) {
+    onWarnings?.(answer.stderr);
+    return answer.stdout;
   }
-}
-
-/**
- * Changes an object with a JSON merge patch. Its type is a full resource type: `applications.argoproj.io`.
- * @returns false if the object or its kind does not exist
- */
-export async function patchObject(
-  kubeconfig: KubeconfigText,
-  { type, name, namespace }: { type: string; name: string; namespace?: string },
-  content: Record<string, unknown>,
-): Promise<boolean> {
-  const place = namespace === undefined ? name : `${namespace}/${name}`;
-  try {
-    await withKubectl(kubeconfig, `cannot change ${type} ${place}`, async (kubectl, write) => {
-      const file = await write("patch.json", JSON.stringify(content));
-      const where = namespace === undefined ? [] : ["--namespace", namespace];
-      await kubectl("patch", type, name, ...where, "--type", "merge", "--patch-file", file, fieldManager);
-    });
-    return true;
-  } catch (error) {
-    if (failedWith(error, "missing-object", "missing-type")) return false;
-    throw error;
-  }
+  const reason = discoveryFailure(args, answer.stderr) ?? withoutNoise(answer.stderr);
+  throw new ToolError(reason || `kubectl ended with ${answer.code}`, answer, server);
 }
 
 export async function listObjects<T>(kubectl: Kubectl, ...args: string[]): Promise<T[]> {

@@ -1,7 +1,7 @@
 import type { Versions } from "../../model/facts.ts";
 import { reasonOf, ToolError } from "../../util/run-tool.ts";
 import { serverFlags } from "./api-endpoints.ts";
-import type { Kubectl } from "./kubectl.ts";
+import { isKubectlFailure, type Kubectl } from "./kubectl.ts";
 import type { AttachmentObject, NodeObject, PodObject } from "./objects.ts";
 import { reportedVersions } from "./running-kubelet.ts";
 
@@ -104,7 +104,7 @@ export class KubernetesNodes {
     try {
       return (await this.kubectl("get", "--raw", "/readyz", ...server)).trim() === "ok";
     } catch (error) {
-      if (error instanceof ToolError && error.answer) return false;
+      if (isKubectlFailure(error)) return false;
       throw error;
     }
   }
@@ -316,7 +316,7 @@ export class KubernetesNodes {
     try {
       return await this.kubectl(...args);
     } catch (error) {
-      if (!(error instanceof ToolError) || !error.answer) throw error;
+      if (!isKubectlFailure(error)) throw error;
       const reason = reasonOf(error.stderr) || `exit code ${error.answer.code}`;
       throw new ToolError(`kubectl ${args.slice(0, 2).join(" ")} failed: ${reason}`, error.answer, error.server);
     }

@@ -1,7 +1,7 @@
 /** Reads and writes Kubernetes Leases in the namespace kube-system. */
-import type { PrivateFolder } from "../../util/private-folder.ts";
 import { failedWith } from "./errors.ts";
 import { fieldManager, type Kubectl, readObject } from "./kubectl.ts";
+import { mergeInto, sendObject } from "./write-objects.ts";
 
 export interface LeaseSpec {
   /** Null removes the holder. */
@@ -22,11 +22,9 @@ const timeout = "--request-timeout=10s";
 
 export class Leases {
   private readonly kubectl: Kubectl;
-  private readonly write: PrivateFolder["write"];
 
-  constructor(kubectl: Kubectl, write: PrivateFolder["write"]) {
+  constructor(kubectl: Kubectl) {
     this.kubectl = kubectl;
-    this.write = write;
   }
 
   /** Returns undefined if it does not exist. */
@@ -37,7 +35,7 @@ export class Leases {
   /** Returns false if it already exists. */
   async create(name: string, spec: LeaseSpec): Promise<boolean> {
     const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name, namespace }, spec };
-    return this.send("create", "--filename", await this.write(`${name}.json`, JSON.stringify(lease)));
+    return isFirst(sendObject(this.kubectl, "create", lease, fieldManager, timeout));
   }
 
   /**
@@ -46,18 +44,18 @@ export class Leases {
    */
   async change(name: string, spec: LeaseSpec, read?: Lease): Promise<boolean> {
     const metadata = read && { resourceVersion: read.metadata.resourceVersion };
-    const file = await this.write(`${name}.json`, JSON.stringify({ metadata, spec }));
-    return this.send("patch", type, name, "--namespace", namespace, "--type", "merge", "--patch-file", file);
+    return isFirst(mergeInto(this.kubectl, [type, name, "--namespace", namespace], { metadata, spec }, timeout));
   }
+}
 
-  private async send(...args: string[]): Promise<boolean> {
-    try {
-      await this.kubectl(...args, fieldManager, timeout);
-      return true;
-    } catch (error) {
-      if (failedWith(error, "existing-object", "conflict")) return false;
-      throw error;
-    }
+/** Waits for a write, and returns false if another client has written first. */
+async function isFirst(write: Promise<unknown>): Promise<boolean> {
+  try {
+    await write;
+    return true;
+  } catch (error) {
+    if (failedWith(error, "existing-object", "conflict")) return false;
+    throw error;
   }
 }
 

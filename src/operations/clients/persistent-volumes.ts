@@ -1,5 +1,7 @@
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { fieldManager, type Kubectl, listObjects, listType, withKubectl } from "./kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { fieldManager, type Kubectl, listObjects, listType } from "./kubectl.ts";
+import { LiveCluster } from "./live-cluster.ts";
 import type { ApiObject, ClaimObject, VolumeObject } from "./objects.ts";
 
 export async function listVolumes(kubectl: Kubectl) {
@@ -41,6 +43,6 @@ export function retainArguments({ metadata }: VolumeObject): string[] {
  * @throws Error that begins with `purpose` and ends with the output of kubectl
  */
 export async function readNames(kubeconfig: KubeconfigText, purpose: string, type: string): Promise<string[]> {
-  const objects = await withKubectl(kubeconfig, purpose, (kubectl) => listType<ApiObject>(kubectl, type));
+  const objects = await explained(purpose, listType<ApiObject>(LiveCluster.at(kubeconfig).kubectl, type));
   return objects.map(({ metadata }) => [metadata.namespace, metadata.name].filter(Boolean).join("/"));
 }

@@ -1,4 +1,5 @@
 import { errorBehind, observe, type Unknown } from "../../model/observation.ts";
+import { missingType } from "./errors.ts";
 import { type Kubectl, listObjects } from "./kubectl.ts";
 import type { ApiObject } from "./objects.ts";
 
@@ -66,7 +67,7 @@ export class SharedAnswers {
   private async listTogether(types: string[]): Promise<ApiObject[] | undefined> {
     const list = await observe(() => listObjects<ApiObject>(this.direct, types.join(","), "--all-namespaces"));
     if (list.isKnown) return list.value;
-    const [, plural] = /resource type "(\w+)/.exec(list.reason) ?? [];
+    const plural = missingType(list.reason);
     const type = types.find((each) => each === `${plural}.${gatewayGroup}`);
     if (!type) return undefined;
     this.missing.set(type, list);

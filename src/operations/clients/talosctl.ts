@@ -11,6 +11,7 @@ import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { ownPartitions } from "../../talos/nodes/system-partitions.ts";
+import { withPrivateFile } from "../../util/private-folder.ts";
 import { talosctlProgram } from "../../util/required-tools.ts";
 import { type RunOptions, reasonOf, run, ToolError, type ToolResult, ToolTimeout } from "../../util/run-tool.ts";
 import { commandOf } from "../../util/tool-errors.ts";
@@ -121,6 +122,7 @@ export class Talosctl {
 
   /**
    * @param talos the cluster's Talos version, which selects the `talosctl` binary
+   * @param talosconfig its content, which is only on disk during a call
    * @param nodeNames names of all nodes of the cluster, for {@link requireOwnMachine}. @default no check
    * @param answers cache for machine configurations. @default every call asks the node
    */
@@ -327,14 +329,25 @@ export class Talosctl {
     throw failure(`talosctl get ${type}`, leased(node), insecure);
   }
 
-  /** Applies the configuration in a file to a machine in maintenance mode. */
-  async configure(node: NodeAddress, file: string): Promise<void> {
-    await this.call(leased(node), ["apply-config", "--insecure", "--file", file]);
+  /** Sends a machine configuration to a node. @param flags of `apply-config`, such as its mode */
+  applyConfiguration(
+    node: NodeAddress,
+    configuration: string,
+    flags: string[],
+    options?: RunOptions,
+  ): Promise<ToolResult> {
+    return withApplyArguments(configuration, flags, (args) => this.call(node, args, options));
   }
 
-  /** Returns why a machine in maintenance mode rejects the configuration in a file; undefined if it accepts it. */
-  async rejectionOf(node: NodeAddress, file: string): Promise<string | undefined> {
-    const answer = await this.tryCall(leased(node), ["apply-config", "--insecure", "--dry-run", "--file", file]);
+  /** Applies a configuration to a machine in maintenance mode. */
+  async configure(node: NodeAddress, configuration: string): Promise<void> {
+    await this.applyConfiguration(leased(node), configuration, ["--insecure"]);
+  }
+
+  /** Returns why a machine in maintenance mode rejects a configuration; undefined if it accepts it. */
+  async rejectionOf(node: NodeAddress, configuration: string): Promise<string | undefined> {
+    const flags = ["--insecure", "--dry-run"];
+    const answer = await withApplyArguments(configuration, flags, (args) => this.tryCall(leased(node), args));
     if (answer.code === 0) return undefined;
     if (/InvalidArgument|failed to parse config/.test(answer.stderr)) return reasonOf(answer.stderr);
     throw failure("talosctl apply-config", node, answer);
@@ -439,8 +452,8 @@ export class Talosctl {
     throw failure("talosctl bootstrap", node, answer);
   }
 
-  async dryRun(node: NodeAddress, file: string): Promise<{ reboot: boolean }> {
-    const answer = await this.call(node, ["apply-config", "--mode", "auto", "--dry-run", "--file", file]);
+  async dryRun(node: NodeAddress, configuration: string): Promise<{ reboot: boolean }> {
+    const answer = await this.applyConfiguration(node, configuration, ["--mode", "auto", "--dry-run"]);
     const text = answer.stdout + answer.stderr;
     const details = text.match(/Applied configuration (with|without) a reboot/);
     if (!details)
@@ -451,8 +464,8 @@ export class Talosctl {
   }
 
   /** Stores a configuration that the node uses from its next boot on. */
-  async applyAtNextBoot(node: NodeAddress, file: string): Promise<void> {
-    await this.call(node, ["apply-config", "--mode", "staged", "--file", file]);
+  async applyAtNextBoot(node: NodeAddress, configuration: string): Promise<void> {
+    await this.applyConfiguration(node, configuration, ["--mode", "staged"]);
   }
 
   async kubeconfig(node: NodeAddress): Promise<KubeconfigText> {
@@ -499,10 +512,13 @@ export class Talosctl {
   /** Like {@link call}, but returns the output regardless of the exit code. A read is repeated once after a timeout. */
   async tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
     if (changing.test(args.join(" "))) await this.requireOwnMachine(node);
-    const target = ["--talosconfig", this.talosconfig, "-n", node.address, "-e", node.address];
+    const target = ["-n", node.address, "-e", node.address];
     const what = `talosctl ${commandOf(args)} on ${node.name} (${node.address})`;
+    const settings = { signal: this.signal, what, server: node.name, ...options };
     const attempt = () =>
-      run(this.program, [...target, ...args], { signal: this.signal, what, server: node.name, ...options });
+      withPrivateFile("talosconfig", this.talosconfig, (file) =>
+        run(this.program, ["--talosconfig", file, ...target, ...args], settings),
+      );
     const answer = await attempt().catch((error: unknown) => {
       if (error instanceof ToolTimeout && repeatable.test(args.join(" "))) return attempt();
       throw error;
@@ -512,6 +528,15 @@ export class Talosctl {
       throw new UnknownAnswer(this.talos, `${what} failed: ${reasonOf(answer.stderr)}`);
     return answer;
   }
+}
+
+/** Runs `send` with the arguments of `apply-config`. The configuration has secrets, so it goes into a private file. */
+function withApplyArguments<T>(
+  configuration: string,
+  flags: string[],
+  send: (args: string[]) => Promise<T>,
+): Promise<T> {
+  return withPrivateFile("machine.yaml", configuration, (file) => send(["apply-config", ...flags, "--file", file]));
 }
 
 function leased({ name, address, leasedAddress = address }: NodeAddress): NodeAddress {

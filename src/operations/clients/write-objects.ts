@@ -1,10 +1,11 @@
 /**
- * Writes the objects of backups and restores. kubectl reads them from files, because every user of the machine can see
- * a command's arguments.
+ * Writes Kubernetes objects. kubectl reads them from files, because every user of the machine can see a command's
+ * arguments.
  */
 
 import type { KubernetesObject } from "../../model/facts.ts";
-import { withPrivateFolder } from "../../util/private-folder.ts";
+import { explained } from "../../model/message.ts";
+import { withPrivateFile } from "../../util/private-folder.ts";
 import { failedWith } from "./errors.ts";
 import { fieldManager, type Kubectl, readObject } from "./kubectl.ts";
 
@@ -14,13 +15,16 @@ export function placeOf({ apiVersion, kind, metadata: { name, namespace } }: Kub
   return [type, name, ...(namespace ? ["--namespace", namespace] : [])];
 }
 
+/** Runs a verb such as `create` or `apply` on an object, and returns the output. */
+export function sendObject(kubectl: Kubectl, verb: string, object: object, ...flags: string[]): Promise<string> {
+  return withPrivateFile("object.json", JSON.stringify(object), (file) => kubectl(verb, "--filename", file, ...flags));
+}
+
 /** Creates an object. Returns false if it exists, and leaves it alone. */
 export async function createMissing(kubectl: Kubectl, object: KubernetesObject): Promise<boolean> {
   if (await readObject(kubectl, ...placeOf(object))) return false;
   try {
-    await withPrivateFolder(async ({ write }) =>
-      kubectl("create", "--filename", await write("object.json", JSON.stringify(object)), fieldManager),
-    );
+    await sendObject(kubectl, "create", object, fieldManager);
     return true;
   } catch (error) {
     if (failedWith(error, "existing-object")) return false;
@@ -29,11 +33,34 @@ export async function createMissing(kubectl: Kubectl, object: KubernetesObject):
 }
 
 /** Applies a JSON merge patch. */
-export async function mergeInto(kubectl: Kubectl, place: readonly string[], patch: object): Promise<void> {
-  await withPrivateFolder(async ({ write }) => {
-    const file = await write("patch.json", JSON.stringify(patch));
-    await kubectl("patch", ...place, "--type", "merge", "--patch-file", file, fieldManager);
-  });
+export async function mergeInto(
+  kubectl: Kubectl,
+  place: readonly string[],
+  patch: object,
+  ...flags: string[]
+): Promise<void> {
+  await withPrivateFile("patch.json", JSON.stringify(patch), (file) =>
+    kubectl("patch", ...place, "--type", "merge", "--patch-file", file, fieldManager, ...flags),
+  );
+}
+
+/**
+ * Changes an object with a JSON merge patch. Its type is a full resource type: `applications.argoproj.io`.
+ * @returns false if the object or its kind does not exist
+ */
+export async function patchObject(
+  kubectl: Kubectl,
+  { type, name, namespace }: { type: string; name: string; namespace?: string },
+  patch: Record<string, unknown>,
+): Promise<boolean> {
+  const [label, where] = namespace === undefined ? [name, []] : [`${namespace}/${name}`, ["--namespace", namespace]];
+  try {
+    await explained(`cannot change ${type} ${label}`, mergeInto(kubectl, [type, name, ...where], patch));
+    return true;
+  } catch (error) {
+    if (failedWith(error, "missing-object", "missing-type")) return false;
+    throw error;
+  }
 }
 
 /** Creates an object, or merges it into the existing one. */

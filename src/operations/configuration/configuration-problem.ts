@@ -7,8 +7,8 @@ import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../talos/config/ch
 import { documentsOf, mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { documentId, listAt, settingAt } from "../../talos/config/patches/stack-patches.ts";
 import { movableVolumes, ownPartitions } from "../../talos/nodes/system-partitions.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { smallerQuotaProblem } from "../etcd/smaller-quota.ts";
 import { newVolumeProblem } from "../observed/storage/volume-disks.ts";

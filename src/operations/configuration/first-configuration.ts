@@ -6,8 +6,9 @@ import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { tryUntil, type Unmet } from "../../util/wait.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../clients/live-cluster.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { findMachine, findWaiting, hasMacOf, otherMachineProblem, otherNodeProblem } from "../observed/find-machine.ts";
@@ -43,7 +44,7 @@ export async function previewInstallation(
     const problem = await identityProblem(node, at, talosctl);
     return problem ? { problem } : node.isKept ? undefined : inspectMachine(node, at, talosctl);
   };
-  const seen = await whileAnswering(() => observe(() => new ClusterTools(cluster).use(inspect)));
+  const seen = await whileAnswering(() => observe(() => new LiveCluster(cluster).connect().then(inspect)));
   const found = seen?.isKnown && seen.value;
   if (!found)
     return {
@@ -121,11 +122,11 @@ export async function install(
   // Annotate a machine that boots the old Talos on its disk, so that a later run still upgrades it. A new cluster needs
   // no annotation, because the Pulumi state shows that its nodes are unfinished.
   const text = node.keepsOtherSystem && !node.system?.isNewCluster ? withReinstallMark(configuration) : configuration;
-  await tools.talosctl.configure(at, await tools.write(`${node.name}.yaml`, text));
+  await tools.talosctl.configure(at, text);
 }
 
 async function requireFit(node: GateNode, at: NodeAddress, configuration: string, tools: Tools): Promise<Inspection> {
-  const { talosctl, write } = tools;
+  const { talosctl } = tools;
   let found: Inspection = {};
   const [problem] = await tryUntil(async () => {
     found = await inspectMachine(node, at, talosctl, configuration);
@@ -135,7 +136,7 @@ async function requireFit(node: GateNode, at: NodeAddress, configuration: string
   const [{ kept }, { system }] = [found, node];
   if (!kept || !system) return found;
   if (minorOf(kept.talos) !== minorOf(system.talos)) {
-    const reason = await talosctl.rejectionOf(at, await write(`${node.name}.yaml`, configuration));
+    const reason = await talosctl.rejectionOf(at, configuration);
     const obstacle = `it rejects the configuration: ${reason}`;
     if (reason) throw new Error(notInstalled(node, keptTalosProblem(kept.talos, obstacle, system)));
   }

@@ -1,6 +1,8 @@
+import { readFile } from "node:fs/promises";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import { sha256 } from "../../util/checksums.ts";
-import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 import { type ExpectedSystem, systemDifference } from "../observed/running-differences.ts";
 import { observeRunning } from "../observed/running-system.ts";
 
@@ -24,7 +26,8 @@ export type ManualChange = { node: string } & (
  * @param talosconfig path of the file
  */
 export async function manualChanges(nodes: AppliedNode[], talos: string, talosconfig: string): Promise<ManualChange[]> {
-  const answers = await observeRunning(nodes, new Talosctl(talos, talosconfig));
+  const live = new LiveCluster({ name: "", talos, nodes: [], talosconfig: () => readFile(talosconfig, "utf8") });
+  const answers = await observeRunning(nodes, await live.talosctl());
   return nodes.flatMap(({ name: node, configuration, hash, system }): ManualChange[] => {
     const answer = answers.get(node);
     if (!answer?.isKnown) return [{ node, kind: "unreadable", text: String(answer?.reason) }];

@@ -2,7 +2,7 @@
 
 import { HintedError } from "../../model/message.ts";
 import { pause } from "../../util/wait.ts";
-import type { RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { adviceFor } from "./advice.ts";

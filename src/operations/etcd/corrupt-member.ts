@@ -6,7 +6,7 @@
 
 import { shortName } from "../../model/node-names.ts";
 import { requireWithin } from "../../util/wait.ts";
-import type { OperationOptions } from "../clients/cluster-tools.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { alarmIn } from "./alarms.ts";
 import { corruptIds, readEtcd } from "./members.ts";

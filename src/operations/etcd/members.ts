@@ -3,8 +3,8 @@
 import { observe } from "../../model/observation.ts";
 import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { settingAt } from "../../talos/config/patches/stack-patches.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import type { RunningCluster } from "../clients/cluster-tools.ts";
 import type { EtcdStatus } from "../clients/etcd-status.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 

@@ -1,8 +1,9 @@
 /** The state of etcd for `status`, `report` and `doctor`. */
 
 import { observe } from "../../model/observation.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { EtcdMember } from "../clients/talosctl.ts";
 import { type Advice, adviceFor } from "./advice.ts";
 import { isMemberOn, learnerHint, strayLearnerHint } from "./learners.ts";
@@ -23,17 +24,16 @@ export interface EtcdSummary {
 
 /** Reads the members' database sizes, and advice if they need any; undefined if no member answers. */
 export async function readEtcdSummary(cluster: RunningCluster): Promise<EtcdSummary | undefined> {
-  const seen = await observe(() =>
-    new ClusterTools(cluster).use(async ({ talosctl }) => {
-      const state = await readEtcd(cluster, talosctl);
-      const witness = state.members.find(({ votes }) => votes)?.node;
-      const listed = await observe(async () => (witness ? talosctl.etcdMembers(witness) : []));
-      const summary = summarizeEtcd(state, listed.isKnown ? listed.value : [], cluster.name);
-      if (listed.isKnown || !summary) return summary;
-      const problem = `cannot check whether etcd has a learner without a node: ${listed.reason}`;
-      return { advice: { problem, remedy: "run the command again" }, ...summary };
-    }),
-  );
+  const seen = await observe(async () => {
+    const { talosctl } = await new LiveCluster(cluster).connect();
+    const state = await readEtcd(cluster, talosctl);
+    const witness = state.members.find(({ votes }) => votes)?.node;
+    const listed = await observe(async () => (witness ? talosctl.etcdMembers(witness) : []));
+    const summary = summarizeEtcd(state, listed.isKnown ? listed.value : [], cluster.name);
+    if (listed.isKnown || !summary) return summary;
+    const problem = `cannot check whether etcd has a learner without a node: ${listed.reason}`;
+    return { advice: { problem, remedy: "run the command again" }, ...summary };
+  });
   return seen.isKnown ? seen.value : undefined;
 }
 

@@ -12,8 +12,10 @@
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { requireWithin, tryUntil } from "../../util/wait.ts";
-import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { isUnbootstrapped } from "../clients/bootstrap-state.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { Lock } from "../guards/lock.ts";
 import { cordonFor, waitUntilDetached } from "./drain.ts";
 import { evictPods } from "./evict-pods.ts";
@@ -38,13 +40,10 @@ export class DiskGate extends Operation<DiskGateOptions> {
    */
   async before(name: string): Promise<void> {
     try {
-      await this.tools.use(async ({ talosctl, kubectl }) => {
-        const api = await this.apiWithPlugin(kubectl, () => this.tools.notBootstrapped(talosctl));
-        if (!api) return;
-        await this.options.lock.hold();
-        await this.options.rejoin("machines");
-        await this.pass(name, api);
-      });
+      if (!(await this.hasPlugin(await this.live.connect()))) return;
+      await this.options.lock.hold();
+      await this.options.rejoin("machines");
+      await this.pass(name, this.live.kubernetes);
     } catch (error) {
       throw refusal(name, error);
     }
@@ -68,34 +67,26 @@ export class DiskGate extends Operation<DiskGateOptions> {
    * Returns whether {@link before} may drain a node. Volumes on any node count, because earlier drains can move their
    * pods to this node.
    */
-  mayDrain(name: string): Promise<boolean> {
-    return this.tools.use(async ({ kubectl }) => {
-      const api = await kubectl();
-      if ((await api.attachedVolumes({ driver })).length > 0) return true;
-      return (await api.hasCsiDriver(driver)) && (await api.podsWithClaims(name)).length > 0;
-    });
+  async mayDrain(name: string): Promise<boolean> {
+    const { kubernetes } = this.live;
+    if ((await kubernetes.attachedVolumes({ driver })).length > 0) return true;
+    return (await kubernetes.hasCsiDriver(driver)) && (await kubernetes.podsWithClaims(name)).length > 0;
   }
 
   private uncordon(name: string): Promise<string[]> {
-    return this.tools.use(({ kubectl }) =>
-      tryUntil(async () => (await kubectl()).uncordon(name), this.options.healthTimeoutSeconds),
-    );
+    return tryUntil(() => this.live.kubernetes.uncordon(name), this.options.healthTimeoutSeconds);
   }
 
-  /** Returns the API if the plugin is installed or has left volumes; undefined otherwise. */
-  private async apiWithPlugin(
-    kubectl: () => Promise<KubernetesNodes>,
-    notBootstrapped: () => Promise<boolean>,
-  ): Promise<KubernetesNodes | undefined> {
-    let found: KubernetesNodes | undefined;
+  /** Returns whether the plugin is installed or has left volumes. */
+  private async hasPlugin(tools: Tools): Promise<boolean> {
+    const { kubernetes } = tools;
+    let found = false;
     await requireWithin(this.options.healthTimeoutSeconds, async () => {
       try {
-        const api = await kubectl();
-        const there = (await api.hasCsiDriver(driver)) || (await api.attachedVolumes({ driver })).length > 0;
-        found = there ? api : undefined;
+        found = (await kubernetes.hasCsiDriver(driver)) || (await kubernetes.attachedVolumes({ driver })).length > 0;
         return [];
       } catch (error) {
-        return (await notBootstrapped()) ? [] : [messageOf(error)];
+        return (await isUnbootstrapped(tools)) ? [] : [messageOf(error)];
       }
     });
     return found;

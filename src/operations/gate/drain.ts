@@ -3,10 +3,10 @@ import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { observe, optionalDetail } from "../../model/observation.ts";
 import { waitUntil } from "../../util/wait.ts";
-import type { OperationOptions } from "../clients/cluster-tools.ts";
 import { listType } from "../clients/kubectl.ts";
 import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { ClaimObject } from "../clients/objects.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 
 /**
  * Cordons a node while `work` runs. If it fails, the node is restored to its previous state.

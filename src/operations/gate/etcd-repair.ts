@@ -10,7 +10,8 @@ import { observe } from "../../model/observation.ts";
 import { foldedDocumentsOf } from "../../talos/config/configuration-diff.ts";
 import { pause, tryUntil, type Unmet } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import { etcdSettingsOf } from "../configuration/start-settings.ts";
@@ -59,7 +60,10 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
       : [`etcd does not start, see \`${cli("talosctl")} -n ${node.address} logs etcd\``],
   );
   if ((await Promise.all(others.map((other) => isEtcdDown(other, talosctl)))).some(Boolean)) return true;
-  await waitFor(async () => nodeReasons(node, talosctl, await tools.kubectl(), { before, mustReboot: true }));
+  await waitFor(async () => {
+    await tools.kubeconfig();
+    return nodeReasons(node, talosctl, tools.kubernetes, { before, mustReboot: true });
+  });
   return false;
 }
 

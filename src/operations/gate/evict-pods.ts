@@ -8,8 +8,8 @@
 import { rolloutSetting } from "../../config/rollout.ts";
 import { observe } from "../../model/observation.ts";
 import { ToolError } from "../../util/run-tool.ts";
-import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { BlockedDrainError } from "../health/gate-errors.ts";
 import { type Budget, blockingBudgets, isOverridden, overrideHint, splitByProtection } from "./blocking-budgets.ts";
 

@@ -6,8 +6,10 @@
 
 import { messageOf } from "../../model/message.ts";
 import { errorBehind, observe } from "../../model/observation.ts";
+import { nodeOf } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { nodeOf, Operation, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation } from "../clients/operation.ts";
 import { describeAbsence, owingReboot } from "../health/absence.ts";
 import { notHealthy, refusal } from "../health/gate-errors.ts";
 import { Leaders, waitForLeaders } from "../health/leader-election.ts";
@@ -123,16 +125,15 @@ export class Gate extends Operation<GateOptions> {
     // Until the node is known to be healthy, later changes must not treat it as a node that is still starting.
     this.rollout.unhealthy.set(name, update);
     try {
-      await this.tools.use(async (tools) => {
-        if (update.reboot && update.owesReboot) {
-          await this.rollout.waitForOthers(node, tools, { interrupts: false }).catch((error: unknown) => {
-            throw refusal(this.options, name, error, "has its new configuration but was not rebooted");
-          });
-          await rebootNode(node, tools, { update, progress: this.options.progress });
-        }
-        const missing = await this.rollout.waitForHealth(node, update, tools);
-        if (missing.length > 0) throw notHealthy(this.options, node, update, missing);
-      });
+      const tools = await this.live.connect();
+      if (update.reboot && update.owesReboot) {
+        await this.rollout.waitForOthers(node, tools, { interrupts: false }).catch((error: unknown) => {
+          throw refusal(this.options, name, error, "has its new configuration but was not rebooted");
+        });
+        await rebootNode(node, tools, { update, progress: this.options.progress });
+      }
+      const missing = await this.rollout.waitForHealth(node, update, tools);
+      if (missing.length > 0) throw notHealthy(this.options, node, update, missing);
     } finally {
       this.rollout.inProgress.delete(name);
     }
@@ -149,26 +150,25 @@ export class Gate extends Operation<GateOptions> {
     { staysSame = false, formerName = name, cutsPower }: Restart = {},
   ): Promise<void> {
     const node = nodeOf(this.options.cluster, name);
-    await this.tools.use(async (tools) => {
-      const update: NodeUpdate = {
-        reboot: true,
-        cordoned: false,
-        change,
-        changesLeaders: !staysSame,
-        formerName,
-        cutsPower,
-      };
-      await this.enter(node, tools, update, { trial: "none" });
-      try {
-        await work(tools, node, update);
-      } catch (error) {
-        // The node may have rebooted or not. In both cases, it is uncordoned once it is healthy.
-        const left = await this.leave(name, "failed").then(() => "", messageOf);
-        throw left ? new Error(`${messageOf(error)}; ${left}`, { cause: error }) : error;
-      }
-      if (update.hasBooted === undefined)
-        await waitForBoot(node, update.before?.bootedAt, tools.talosctl, this.options.progress);
-    });
+    const tools = await this.live.connect();
+    const update: NodeUpdate = {
+      reboot: true,
+      cordoned: false,
+      change,
+      changesLeaders: !staysSame,
+      formerName,
+      cutsPower,
+    };
+    await this.enter(node, tools, update, { trial: "none" });
+    try {
+      await work(tools, node, update);
+    } catch (error) {
+      // The node may have rebooted or not. In both cases, it is uncordoned once it is healthy.
+      const left = await this.leave(name, "failed").then(() => "", messageOf);
+      throw left ? new Error(`${messageOf(error)}; ${left}`, { cause: error }) : error;
+    }
+    if (update.hasBooted === undefined)
+      await waitForBoot(node, update.before?.bootedAt, tools.talosctl, this.options.progress);
     await this.leave(name);
   }
 
@@ -187,7 +187,7 @@ export class Gate extends Operation<GateOptions> {
    * @param beforeRepair runs before each reboot, and can reject it
    */
   async finishReboots(beforeRepair: () => Promise<void>): Promise<void> {
-    const seen = await observe(() => this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()));
+    const seen = await observe(() => this.live.kubernetes.nodes());
     // Without Kubernetes, skip this. The annotations that mark the missing reboots stay, so the next run finishes them.
     if (!seen.isKnown) return;
     for (const node of owingReboot(this.options.cluster.nodes, seen.value)) {
@@ -206,14 +206,13 @@ export class Gate extends Operation<GateOptions> {
    */
   async admit(names: string[]): Promise<void> {
     const node = nodeOf(this.options.cluster, names[0] ?? "");
-    await this.tools
-      .use(async (tools) => {
-        const seen = await this.rollout.waitForOthers(node, tools, { interrupts: true, wave: names });
-        if (node.role === "controlplane" && !isSilent(seen.nodes)) await waitForLeaders(this.options, tools, node.name);
-      })
-      .catch((error: unknown) => {
-        throw refusal(this.options, node.name, error);
-      });
+    try {
+      const tools = await this.live.connect();
+      const seen = await this.rollout.waitForOthers(node, tools, { interrupts: true, wave: names });
+      if (node.role === "controlplane" && !isSilent(seen.nodes)) await waitForLeaders(this.options, tools, node.name);
+    } catch (error) {
+      throw refusal(this.options, node.name, error);
+    }
   }
 
   /**
@@ -231,19 +230,19 @@ export class Gate extends Operation<GateOptions> {
   /** Drains a node, and checks the others again. Uncordons it if the cluster no longer tolerates its absence. */
   private async drain(node: GateNode, update: NodeUpdate, { nodes }: ToleranceResult, tools: Tools): Promise<void> {
     const { formerName = node.name } = update;
+    const { kubernetes } = tools;
     if (isSilent(nodes)) this.options.log(`${node.name} is not drained, because Kubernetes does not answer`);
-    const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
+    const seen = (nodes ?? (await kubernetes.nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
     if (seen.pending?.system || seen.unconfirmedSystem) update.hasWrittenSystem = true;
-    const api = await tools.kubectl();
-    update.cordoned = await this.drains.drain(seen, api);
+    update.cordoned = await this.drains.drain(seen, kubernetes);
     try {
       // Replicas are not checked again, because the drain itself has evicted some.
       const { pods } = await this.rollout.waitForOthers(node, tools, { interrupts: false });
       if (update.before && pods) update.before.containers = pods.map(({ container }) => container);
-      if (update.owesReboot) await api.markPending(seen, "configuration", "applied");
+      if (update.owesReboot) await kubernetes.markPending(seen, "configuration", "applied");
     } catch (error) {
-      throw update.cordoned ? await uncordonAfter(error, formerName, api) : error;
+      throw update.cordoned ? await uncordonAfter(error, formerName, kubernetes) : error;
     }
   }
 }

@@ -7,9 +7,12 @@ import { messageOf } from "../../model/message.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import { waitUntil } from "../../util/wait.ts";
+import { isUnbootstrapped } from "../clients/bootstrap-state.ts";
+import { nodeOf } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
-import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { reporting } from "../clients/progress.ts";
 import { changesBootSettings, changesOnlyInstaller } from "../configuration/boot-settings.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
@@ -75,8 +78,8 @@ interface Checked {
 }
 
 export class NodeChanges extends Operation<NodeChangesOptions> {
-  /** The gate shares this operation's tools, so it checks a node with the same kubeconfig before and after a change. */
-  readonly gate: Gate = new Gate(this.options, this.tools);
+  /** The gate shares `live`, so it checks a node with the same kubeconfig before and after a change. */
+  readonly gate: Gate = new Gate(this.options, this.live);
   private readonly etcdHealth = new WaveRequest<EtcdHealth[]>();
   /** Machines always change one at a time. */
   private readonly machines = new Lock();
@@ -94,29 +97,28 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     if (maintenanceAddress && (endpoint ?? maintenanceAddress) === maintenanceAddress)
       return this.beforeSecondInstall(node);
 
-    await this.tools.use(async (tools) => {
-      const etcd = await this.etcdBefore(node, tools);
-      const isDown = !etcd.some(({ healthy }) => healthy);
-      if (isDown && (await repairEtcd(node, this.options, tools))) return;
-      const checked = await this.checkAndUpgrade(node, etcd, tools);
-      if (!checked) return;
-      const { running, next, trial, isUpgrade } = checked;
-      const hadAlarm = alarmTypes(etcd).length > 0;
-      const skipsGate = changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0);
-      const update = skipsGate ? undefined : await this.nodeUpdateOf(node, running, next, tools);
-      // Check that the machine at the address is this node, because the provider sends the configuration without that
-      // check. Before a reboot, the gate checks it instead.
-      if (!update?.reboot) {
-        await tools.talosctl.requireOwnMachine(node).catch((error: unknown) => {
-          throw refusal(this.options, name, error);
-        });
-      }
-      if (!update) return;
-      const needsTrial = this.options.requireReady && changedUplinkKeys(running, next).length > 0;
-      await this.gate.enter(node, tools, update, {
-        etcd: isUpgrade || isDown ? undefined : etcd,
-        trial: needsTrial ? () => trial.run(next, { staysActive: !update.reboot }) : "none",
+    const tools = await this.live.connect();
+    const etcd = await this.etcdBefore(node, tools);
+    const isDown = !etcd.some(({ healthy }) => healthy);
+    if (isDown && (await repairEtcd(node, this.options, tools))) return;
+    const checked = await this.checkAndUpgrade(node, etcd, tools);
+    if (!checked) return;
+    const { running, next, trial, isUpgrade } = checked;
+    const hadAlarm = alarmTypes(etcd).length > 0;
+    const skipsGate = changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0);
+    const update = skipsGate ? undefined : await this.nodeUpdateOf(node, running, next, tools);
+    // Check that the machine at the address is this node, because the provider sends the configuration without that
+    // check. Before a reboot, the gate checks it instead.
+    if (!update?.reboot) {
+      await tools.talosctl.requireOwnMachine(node).catch((error: unknown) => {
+        throw refusal(this.options, name, error);
       });
+    }
+    if (!update) return;
+    const needsTrial = this.options.requireReady && changedUplinkKeys(running, next).length > 0;
+    await this.gate.enter(node, tools, update, {
+      etcd: isUpgrade || isDown ? undefined : etcd,
+      trial: needsTrial ? () => trial.run(next, { staysActive: !update.reboot }) : "none",
     });
   }
 
@@ -126,11 +128,10 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
    */
   async upgradeBefore(name: string): Promise<void> {
     const node = nodeOf(this.options.cluster, name);
-    await this.tools.use(async (tools) => {
-      if (node.maintenanceAddress && (await findMachine(node, tools))?.at.address !== node.address) return;
-      const etcd = await this.etcdBefore(node, tools);
-      if (etcd.some(({ healthy }) => healthy)) await this.checkAndUpgrade(node, etcd, tools);
-    });
+    const tools = await this.live.connect();
+    if (node.maintenanceAddress && (await findMachine(node, tools))?.at.address !== node.address) return;
+    const etcd = await this.etcdBefore(node, tools);
+    if (etcd.some(({ healthy }) => healthy)) await this.checkAndUpgrade(node, etcd, tools);
   }
 
   /** Runs after a node's configuration or VM has changed, or has failed to: see {@link Gate.leave}. */
@@ -151,13 +152,12 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const node = nodeOf(this.options.cluster, name);
     const done = await this.machines.acquire();
     try {
-      await this.tools.use(async (tools) => {
-        if ((await this.awaitsConfiguration(node, tools)) || !(await this.hasCluster(tools))) return done();
-        await this.options.lock.hold();
-        await this.options.rejoin("machines");
-        await this.gate.enterWithVm(node, tools, { isDrained });
-        this.nextMachine.set(name, done);
-      });
+      const tools = await this.live.connect();
+      if ((await this.awaitsConfiguration(node, tools)) || !(await this.hasCluster(tools))) return done();
+      await this.options.lock.hold();
+      await this.options.rejoin("machines");
+      await this.gate.enterWithVm(node, tools, { isDrained });
+      this.nextMachine.set(name, done);
     } catch (error) {
       done();
       throw refusal(this.options, name, error);
@@ -173,14 +173,13 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const { cluster, machineConfiguration, progress } = this.options;
     const node = nodeOf(cluster, name);
     const configuration = await machineConfiguration(name);
-    await this.tools.use((tools) =>
-      requireInstallable(node, endpoint ?? node.maintenanceAddress ?? node.address, configuration, tools, progress),
-    );
+    const tools = await this.live.connect();
+    await requireInstallable(node, endpoint ?? node.maintenanceAddress ?? node.address, configuration, tools, progress);
   }
 
   /** Runs before a node joins with a new Kubernetes version: its kubelet must not be newer than the API server. */
   async beforeJoin(): Promise<void> {
-    if (!(await this.tools.use((tools) => this.hasCluster(tools)))) return;
+    if (!(await this.hasCluster(await this.live.connect()))) return;
     await this.options.lock.hold();
     await this.options.rejoin("configurations");
     await this.options.upgrade();
@@ -243,7 +242,7 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
 
   /** Checks a machine that gets another configuration after a failed installation, which the change may fix. */
   private async beforeSecondInstall(node: GateNode): Promise<void> {
-    const problem = await this.tools.use((tools) => movedProblem(node, tools));
+    const problem = await movedProblem(node, await this.live.connect());
     refuseIf(node.name, problem && `${problem}, then run \`up\` again`);
     if (this.options.isUpgrade) await this.beforeJoin();
     await this.beforeInstall(node.name);
@@ -261,13 +260,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   }
 
   /** Asks the node whether a configuration needs a reboot. */
-  private async nodeUpdateOf(
-    node: GateNode,
-    running: string,
-    next: string,
-    { talosctl, write }: Tools,
-  ): Promise<NodeUpdate> {
-    const { reboot } = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next)).catch((error: unknown) => {
+  private async nodeUpdateOf(node: GateNode, running: string, next: string, { talosctl }: Tools): Promise<NodeUpdate> {
+    const { reboot } = await talosctl.dryRun(node, next).catch((error: unknown) => {
       throw refusal(this.options, node.name, error);
     });
     const talos = this.options.talosOf?.(node) ?? this.options.cluster.talos;
@@ -279,9 +273,9 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
    * Returns whether there is no etcd cluster yet. The control plane nodes of a new cluster may still be installing
    * Talos, and not answer.
    */
-  private async isEmpty(etcd: EtcdHealth[], { talosctl }: Tools): Promise<boolean> {
+  private async isEmpty(etcd: EtcdHealth[], tools: Tools): Promise<boolean> {
     if (etcd.some(({ healthy }) => healthy)) return false;
-    return this.options.cluster.isNew || this.tools.notBootstrapped(talosctl);
+    return this.options.cluster.isNew || isUnbootstrapped(tools);
   }
 
   /**
@@ -289,14 +283,15 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
    * False if they are all still empty. Also false if those of a new cluster are unavailable, because the change can be
    * the correction of their network.
    */
-  private async hasCluster({ talosctl }: Tools): Promise<boolean> {
+  private async hasCluster(tools: Tools): Promise<boolean> {
+    const { talosctl } = tools;
     const { isNew = false } = this.options.cluster;
     let [empty, hasAlarm] = [false, false];
     const poll = withCauses(ofNodes(controlPlanesOf(this.options.cluster.nodes), talosctl), async () => {
       const etcd = await readEtcdHealth(this.options.cluster.nodes, talosctl);
       hasAlarm = alarmTypes(etcd).length > 0;
       if (hasAlarm || etcd.some(({ healthy }) => healthy)) return [];
-      empty = await this.tools.notBootstrapped(talosctl);
+      empty = await isUnbootstrapped(tools);
       return empty ? [] : ["no control plane has a healthy etcd member"];
     });
     const reasons = await waitUntil(

@@ -10,7 +10,7 @@ import { bestEffort, observe } from "../../model/observation.ts";
 import { pendingKeys, shutdownSeconds, type VmAddress, type VmControl } from "../../proxmox/vms/vm-control.ts";
 import { requireUnlocked } from "../../proxmox/vms/vm-lock.ts";
 import { pendingUuidProblem } from "../../proxmox/vms/vm-uuid.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
 import { ownVmsOf } from "../observed/planned-vms.ts";

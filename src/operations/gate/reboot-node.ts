@@ -2,7 +2,7 @@
 import { settingsPlace } from "../../config/command-name.ts";
 import { type Observation, observe } from "../../model/observation.ts";
 import { type Unmet, waitClosely } from "../../util/wait.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { Progress } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
@@ -42,13 +42,12 @@ interface RebootChanges {
  */
 export async function rebootNode(
   node: NodeAddress,
-  tools: Tools,
+  { talosctl }: Tools,
   { update, configuration, address, healthTimeoutSeconds = 0, viaFirmware, progress }: Permission & RebootChanges,
 ): Promise<void> {
-  const { talosctl, write } = tools;
   const target = { ...node, formerName: update?.formerName };
   const { bootedAt } = update?.before ?? (await talosctl.machineStatus(node));
-  if (configuration) await talosctl.applyAtNextBoot(target, await write(`${node.name}.yaml`, configuration));
+  if (configuration) await talosctl.applyAtNextBoot(target, configuration);
   await talosctl.reboot(target, viaFirmware || update?.hasWrittenSystem);
   if (address) Object.assign(node, { address, nextAddress: undefined });
   const seconds = Math.max(bootSeconds, healthTimeoutSeconds);

@@ -10,13 +10,13 @@ import { messageOf } from "../../model/message.ts";
 import { isManaged, type Stop, type VmControl } from "../../proxmox/vms/vm-control.ts";
 import type { ListedGuest } from "../../proxmox/vms/vm-inventory.ts";
 import { requireWithin } from "../../util/wait.ts";
-import type { ClusterTools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
+import type { LiveCluster } from "../clients/live-cluster.ts";
 import { type NodeAddress, OtherMachine, problemOf, type Talosctl } from "../clients/talosctl.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
 
 interface StopOptions {
-  tools: Pick<ClusterTools, "use">;
+  live: Pick<LiveCluster, "connect">;
   vms: VmControl;
   /** Time after which a VM loses its power. */
   timeoutSeconds: number;
@@ -29,13 +29,15 @@ const request = { timeoutSeconds: 30 };
 export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOptions): Promise<Stop> {
   const { vms, timeoutSeconds, log } = options;
   const ask = (work: (talosctl: Talosctl) => Promise<unknown>) =>
-    withTalos(node, options, work).then(
-      () => true,
-      (error: unknown) => {
-        log(`Proxmox VE shuts ${node.name} down, and Talos may drain it first: ${problemOf(error)}`);
-        return false;
-      },
-    );
+    talosctlFor(node, options)
+      .then(work)
+      .then(
+        () => true,
+        (error: unknown) => {
+          log(`Proxmox VE shuts ${node.name} down, and Talos may drain it first: ${problemOf(error)}`);
+          return false;
+        },
+      );
   if (await vms.isRunning(vm)) {
     // Proxmox VE's HA manager restarts a VM that has stopped itself, so Proxmox VE must stop a managed VM. It cannot
     // stop a locked VM, so Talos is asked then.
@@ -55,25 +57,24 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
  * power can be about to fail. Returns false if the machine does not answer or has no configuration.
  * @throws Error if it may still run
  */
-export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<boolean> {
+export async function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<boolean> {
   const { timeoutSeconds, log } = options;
-  return withTalos(node, options, async (talosctl) => {
-    const answer = await answerOf(node, talosctl);
-    if (answer.kind === "silent" || answer.kind === "empty") return false;
-    if ("reason" in answer) throw new Error(`${answer.reason}; if it still runs, press its power button`);
-    await talosctl.requireOwnMachine(node).catch((error: unknown) => {
-      if (error instanceof OtherMachine) throw new Error(`${error.problem}; press the power button of ${node.name}`);
-      log(`warning: cannot check that the machine at ${node.address} is ${node.name}: ${messageOf(error)}`);
-    });
-    await forceShutdown({ ...node, isUnchecked: true }, talosctl);
-    await requireWithin(timeoutSeconds, async () => {
-      const now = await answerOf(node, talosctl);
-      // Talos stops its API after the pods, so the node counts as stopped once the API is gone.
-      if (now.kind === "silent" || now.kind === "closed") return [];
-      return ["reason" in now ? now.reason : "it is still running"];
-    });
-    return true;
+  const talosctl = await talosctlFor(node, options);
+  const answer = await answerOf(node, talosctl);
+  if (answer.kind === "silent" || answer.kind === "empty") return false;
+  if ("reason" in answer) throw new Error(`${answer.reason}; if it still runs, press its power button`);
+  await talosctl.requireOwnMachine(node).catch((error: unknown) => {
+    if (error instanceof OtherMachine) throw new Error(`${error.problem}; press the power button of ${node.name}`);
+    log(`warning: cannot check that the machine at ${node.address} is ${node.name}: ${messageOf(error)}`);
   });
+  await forceShutdown({ ...node, isUnchecked: true }, talosctl);
+  await requireWithin(timeoutSeconds, async () => {
+    const now = await answerOf(node, talosctl);
+    // Talos stops its API after the pods, so the node counts as stopped once the API is gone.
+    if (now.kind === "silent" || now.kind === "closed") return [];
+    return ["reason" in now ? now.reason : "it is still running"];
+  });
+  return true;
 }
 
 /** Stops the guest agent until the next boot, so that Proxmox VE presses the power button instead. */
@@ -93,10 +94,10 @@ export function describePowerLoss(nodes: readonly string[], timeoutSeconds: numb
   return `warning: ${nodes.join(", ")} lost power, because the shutdown did not end within ${timeoutSeconds} seconds`;
 }
 
-/** Runs `work` with `talosctl`. Refuses a node without an address, for which `talosctl` would use its default nodes. */
-async function withTalos<T>(node: NodeAddress, { tools }: StopOptions, work: (talosctl: Talosctl) => Promise<T>) {
+/** Refuses a node without an address, for which `talosctl` would use its default nodes. */
+async function talosctlFor(node: NodeAddress, { live }: StopOptions): Promise<Talosctl> {
   if (node.address === "") throw new Error(`the address of ${node.name} is unknown`);
-  return tools.use(({ talosctl }) => work(talosctl));
+  return (await live.connect()).talosctl;
 }
 
 function forceShutdown(node: NodeAddress, talosctl: Talosctl): Promise<unknown> {

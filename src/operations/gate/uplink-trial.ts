@@ -15,7 +15,8 @@ import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { settingAt } from "../../talos/config/patches/stack-patches.ts";
 import { LastingError, pause, tryUntil } from "../../util/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { during, reporting } from "../clients/progress.ts";
 import {
   changedUplinkKeys,
@@ -181,10 +182,7 @@ export class UplinkTrial {
   }
 
   private async apply(configuration: string, ...mode: string[]): Promise<void> {
-    const file = await this.tools.write(`${this.node.name}-trial.yaml`, configuration);
-    await this.tools.talosctl.call(this.node, ["apply-config", "--mode", ...mode, "--file", file], {
-      timeoutSeconds: 20,
-    });
+    await this.tools.talosctl.applyConfiguration(this.node, configuration, ["--mode", ...mode], { timeoutSeconds: 20 });
   }
 }
 

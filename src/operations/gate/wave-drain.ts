@@ -1,6 +1,6 @@
 import { waitUntil } from "../../util/wait.ts";
-import type { OperationOptions } from "../clients/cluster-tools.ts";
 import type { KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { during, reporting } from "../clients/progress.ts";
 import { Lock } from "../guards/lock.ts";
 import { waitsForNetwork } from "../health/health.ts";

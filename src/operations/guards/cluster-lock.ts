@@ -9,9 +9,10 @@ import { HintedError } from "../../model/message.ts";
 import { bestEffort, observe } from "../../model/observation.ts";
 import { stopSignal, throwIfStopped } from "../../util/run-tool.ts";
 import { waitUntil } from "../../util/wait.ts";
-import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { summarize, unmetBy } from "../clients/progress.ts";
 import { Lock } from "./lock.ts";
 
@@ -37,7 +38,7 @@ export class ClusterLock {
   private readonly options: ClusterLockOptions;
   private readonly identity: string;
   private readonly requests = new Lock();
-  private tools: ClusterTools;
+  private live: LiveCluster;
   private renewedMs = Number.NEGATIVE_INFINITY;
   private renewal?: NodeJS.Timeout;
   private hasWarned = false;
@@ -45,7 +46,7 @@ export class ClusterLock {
   constructor(options: ClusterLockOptions) {
     this.options = options;
     this.identity = `${options.command} on ${hostname()}, process ${process.pid}, ${randomBytes(4).toString("hex")}`;
-    this.tools = new ClusterTools(options.cluster);
+    this.live = new LiveCluster(options.cluster);
   }
 
   /**
@@ -166,14 +167,13 @@ export class ClusterLock {
   }
 
   private async withLeases<T>(work: (leases: Leases) => Promise<T>): Promise<T> {
-    const attempt = () =>
-      this.tools.use(async ({ kubectl, write }) => work(new Leases((await kubectl()).kubectl, write)));
+    const attempt = () => work(new Leases(this.live.kubectl));
     try {
       return await attempt();
     } catch (error) {
       if (!failedWith(error, "unauthorized", "tls")) throw error;
-      // Retry with new tools, because they cache their kubeconfig, which a rotation of credentials invalidates.
-      this.tools = new ClusterTools(this.options.cluster);
+      // Retry with a new `LiveCluster`, because it caches its kubeconfig, which a rotation of credentials invalidates.
+      this.live = new LiveCluster(this.options.cluster);
       return attempt();
     }
   }

@@ -7,10 +7,9 @@ import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { type Observation, observe } from "../../model/observation.ts";
-import { withPrivateFolder } from "../../util/private-folder.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { kubectlFor } from "../clients/kubectl.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 
 const name = "orrery-state";
 
@@ -78,20 +77,13 @@ function deploymentIn(lease: Lease | undefined): LastDeployment {
 }
 
 async function withLeases<T>(
-  { kubeconfig, cluster, timeoutSeconds = 10 }: SerialAccess,
+  { kubeconfig, cluster, timeoutSeconds: seconds = 10 }: SerialAccess,
   work: (leases: Leases) => Promise<T>,
 ): Promise<Observation<T>> {
-  const limit = (): AbortSignal => AbortSignal.timeout(timeoutSeconds * 1000);
-  const direct = await observe(() =>
-    withPrivateFolder(async ({ write }) => {
-      if (!kubeconfig) throw new Error("the state has no kubeconfig");
-      return work(new Leases(kubectlFor(await write("kubeconfig", kubeconfig), limit()), write));
-    }),
-  );
+  const direct = await observe(() => {
+    if (!kubeconfig) throw new Error("the state has no kubeconfig");
+    return work(new Leases(LiveCluster.at(kubeconfig, { seconds }).kubectl));
+  });
   if (direct.isKnown || !cluster) return direct;
-  return observe(() =>
-    new ClusterTools(cluster, limit()).use(async ({ kubectl, write }) =>
-      work(new Leases((await kubectl()).kubectl, write)),
-    ),
-  );
+  return observe(() => work(new Leases(new LiveCluster(cluster, { seconds }).kubectl)));
 }

@@ -7,10 +7,10 @@ import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { listAt } from "../../talos/config/patches/stack-patches.ts";
 import type { StartCheck } from "../addons/start-check.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
 import { engineTypes, resourceTypes } from "../clients/custom-objects.ts";
-import { listObjects, listType } from "../clients/kubectl.ts";
+import { type Kubectl, listObjects, listType } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { NodeObject } from "../clients/objects.ts";
 import { clusterInState } from "../observed/deployed-nodes.ts";
 import { type Osd, readOsds } from "../observed/storage/osd-disks.ts";
@@ -49,58 +49,48 @@ export interface LiveFacts {
 export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: number): LiveFacts {
   const cluster = clusterInState(deployed, name);
   const nodes = controlPlanesOf(cluster.nodes);
-  const reader =
-    <T>(read: (tools: Tools) => Promise<T>) =>
-    () =>
-      observe(() => new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(read));
+  const names = nodes.map((node) => node.name);
+  // Each read has its own time limit.
+  const live = () => new LiveCluster(cluster, { seconds: timeoutSeconds });
+  const ask = <T>(read: (kubectl: Kubectl) => Promise<T>) =>
+    observe(async () => {
+      const { kubeconfig, kubectl } = await live().connect();
+      // Fail here if Talos is down, so that no read takes that for an answer of Kubernetes.
+      await kubeconfig();
+      return read(kubectl);
+    });
+  const list = (...types: string[]) =>
+    ask(async (kubectl) => (await Promise.all(types.map((type) => listType<KubernetesObject>(kubectl, type)))).flat());
   return {
-    podRanges: reader(async ({ kubectl }) => {
-      const found = await listObjects<NodeObject>((await kubectl()).kubectl, "nodes");
-      return Object.fromEntries(found.map(({ metadata, spec }) => [metadata.name, spec?.podCIDRs ?? []]));
-    }),
-    podSubnets: reader(async ({ talosctl }) => {
-      const text = await Promise.any(nodes.map((node) => talosctl.machineConfiguration(node, { timeoutSeconds: 10 })));
-      return listAt<string>(mainDocumentOf(text), "cluster.network.podSubnets");
-    }),
-    workloads: reader(async ({ kubectl }) => {
-      const api = await kubectl();
-      const lists = ["daemonsets", "deployments"].map((type) => listType<KubernetesObject>(api.kubectl, type));
-      return (await Promise.all(lists)).flat();
-    }),
-    osds: reader(async ({ kubectl }) => readOsds((await kubectl()).kubectl)),
-    replicas: (node) => reader(async ({ kubectl }) => readReplicasOn((await kubectl()).kubectl, node))(),
-    claimsOnControlPlanes: reader(async ({ kubectl }) => {
-      const api = await kubectl();
-      return claimsBoundTo(
-        api.kubectl,
-        nodes.map((node) => node.name),
-      );
-    }),
-    volumeCopies: (offline) => reader(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl, offline))(),
-    startReasons: (start, namespace) =>
-      reader(async ({ kubectl }) => start.reasons((await kubectl()).kubectl, namespace))(),
-    misnamedMachines: reader(async ({ kubectl }) => {
-      const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);
-      return machines.filter(isMisnamedMachine).map(({ metadata }) => metadata.name);
-    }),
-    downstreamSecrets: reader(async ({ kubectl }) =>
-      listObjects<KubernetesObject>(
-        (await kubectl()).kubectl,
-        "secrets",
-        "--all-namespaces",
-        "--selector",
-        clusterLabel,
+    podRanges: () =>
+      ask(async (kubectl) => {
+        const found = await listObjects<NodeObject>(kubectl, "nodes");
+        return Object.fromEntries(found.map(({ metadata, spec }) => [metadata.name, spec?.podCIDRs ?? []]));
+      }),
+    podSubnets: () =>
+      observe(async () => {
+        const { talosctl } = await live().connect();
+        const texts = nodes.map((node) => talosctl.machineConfiguration(node, { timeoutSeconds: 10 }));
+        return listAt<string>(mainDocumentOf(await Promise.any(texts)), "cluster.network.podSubnets");
+      }),
+    workloads: () => list("daemonsets", "deployments"),
+    osds: () => ask(readOsds),
+    replicas: (node) => ask((kubectl) => readReplicasOn(kubectl, node)),
+    claimsOnControlPlanes: () => ask((kubectl) => claimsBoundTo(kubectl, names)),
+    volumeCopies: (offline) => ask((kubectl) => readVolumeCopies(kubectl, offline)),
+    startReasons: (start, namespace) => ask((kubectl) => start.reasons(kubectl, namespace)),
+    misnamedMachines: () =>
+      ask(async (kubectl) => {
+        const machines = await listType<MachineObject>(kubectl, resourceTypes.machine);
+        return machines.filter(isMisnamedMachine).map(({ metadata }) => metadata.name);
+      }),
+    downstreamSecrets: () =>
+      ask((kubectl) =>
+        listObjects<KubernetesObject>(kubectl, "secrets", "--all-namespaces", "--selector", clusterLabel),
       ),
-    ),
-    applications: reader(async ({ kubectl }) =>
-      listType<KubernetesObject>((await kubectl()).kubectl, engineTypes.argocd),
-    ),
-    pushSecrets: reader(async ({ kubectl }) =>
-      listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),
-    ),
-    talosControlPlanes: reader(async ({ kubectl }) =>
-      listType<KubernetesObject>((await kubectl()).kubectl, resourceTypes.controlPlane),
-    ),
+    applications: () => list(engineTypes.argocd),
+    pushSecrets: () => list("pushsecrets.external-secrets.io"),
+    talosControlPlanes: () => list(resourceTypes.controlPlane),
   };
 }
 

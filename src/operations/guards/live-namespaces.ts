@@ -7,8 +7,10 @@
 
 import type * as pulumi from "@pulumi/pulumi";
 import { cli } from "../../config/command-name.ts";
-import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { type Kubectl, listObjects, watch, watchSeconds, withKubectl } from "../clients/kubectl.ts";
+import { explained } from "../../model/message.ts";
+import { type Kubectl, listObjects, watch, watchSeconds } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { sendObject } from "../clients/write-objects.ts";
 import { hookLog, resourceHook, whenKnown } from "../hooks/hooks.ts";
 
 const timeoutSeconds = 600;
@@ -40,21 +42,20 @@ export function namespaceHooks(name: string, { namespaces, kubeconfig, alsoNeede
 
   /** Waits until an old namespace no longer exists; returns false if it exists and is not being deleted. */
   const vacate = async (namespace: string): Promise<boolean> => {
-    const config = await whenKnown(kubeconfig);
-    found ??= deletionByName(config);
+    const { kubectl } = LiveCluster.at(await whenKnown(kubeconfig));
+    found ??= explained("cannot list namespaces", deletionByName(kubectl));
     const deleting = (await found).get(namespace);
     if (!deleting) return deleting === undefined;
     report(`waiting until the old namespace ${namespace} is deleted`);
-    await withKubectl(config, `cannot create namespace ${namespace}`, (kubectl) => untilGone(kubectl, namespace));
+    await explained(`cannot create namespace ${namespace}`, untilGone(kubectl, namespace));
     return true;
   };
   const restore = async (namespace: string): Promise<void> => {
     if (!(await vacate(namespace))) return;
-    await withKubectl(await whenKnown(kubeconfig), `cannot create namespace ${namespace}`, async (kubectl, write) => {
-      const metadata = { name: namespace, labels: namespaces.get(namespace) };
-      const file = await write("namespace.json", JSON.stringify({ apiVersion: "v1", kind: "Namespace", metadata }));
-      await kubectl("create", "--filename", file, provider);
-    });
+    const { kubectl } = LiveCluster.at(await whenKnown(kubeconfig));
+    const metadata = { name: namespace, labels: namespaces.get(namespace) };
+    const object = { apiVersion: "v1", kind: "Namespace", metadata };
+    await explained(`cannot create namespace ${namespace}`, sendObject(kubectl, "create", object, provider));
   };
 
   return {
@@ -82,12 +83,10 @@ interface Inputs {
   metadata: { name: string; namespace?: string };
 }
 
-async function deletionByName(kubeconfig: KubeconfigText): Promise<Map<string, boolean>> {
-  return withKubectl(kubeconfig, "cannot list namespaces", async (kubectl) => {
-    type Found = { metadata: { name: string; deletionTimestamp?: string } };
-    const found = await listObjects<Found>(kubectl, "namespaces");
-    return new Map(found.map(({ metadata }) => [metadata.name, metadata.deletionTimestamp !== undefined]));
-  });
+async function deletionByName(kubectl: Kubectl): Promise<Map<string, boolean>> {
+  type Found = { metadata: { name: string; deletionTimestamp?: string } };
+  const found = await listObjects<Found>(kubectl, "namespaces");
+  return new Map(found.map(({ metadata }) => [metadata.name, metadata.deletionTimestamp !== undefined]));
 }
 
 async function untilGone(kubectl: Kubectl, namespace: string): Promise<void> {

@@ -2,13 +2,13 @@
 
 import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
-import { ToolError } from "../../util/run-tool.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { failedWith } from "../clients/errors.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
+import { failedWith, ignoreToolError } from "../clients/errors.ts";
+import { LiveCluster, type Tools } from "../clients/live-cluster.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 
 /** Time limit for all answers. It is short, because previews often run without access to the nodes. */
-const answerMs = 4_000;
+const answerSeconds = 4;
 
 type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
 
@@ -21,15 +21,14 @@ export type Ownership = "own" | "foreign" | "empty" | "unknown";
 /** Returns the ownership of each node by its name. Once a node is `own`, the others can be `unknown`. */
 export async function ownershipOf(cluster: Access, nodes: readonly NodeAddress[]): Promise<Map<string, Ownership>> {
   const found = new AbortController();
-  const signal = AbortSignal.any([found.signal, AbortSignal.timeout(answerMs)]);
-  const answers = await ask(cluster, signal, (talosctl) =>
-    Promise.all(
-      nodes.map(async (node) => {
-        const ownership = await ownershipOfNode(node, talosctl);
-        if (ownership === "own") found.abort();
-        return [node.name, ownership] as const;
-      }),
-    ),
+  const tools = await connect(cluster, found.signal);
+  if (!tools) return new Map();
+  const answers = await Promise.all(
+    nodes.map(async (node) => {
+      const ownership = await ownershipOfNode(node, tools.talosctl);
+      if (ownership === "own") found.abort();
+      return [node.name, ownership] as const;
+    }),
   );
   return new Map(answers);
 }
@@ -50,23 +49,14 @@ export async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Pr
 
 /** Returns the names of the etcd members that the node at an address reports; empty if it does not answer. */
 export async function membersAt(cluster: Access, address: string): Promise<string[]> {
-  const members = await ask(cluster, AbortSignal.timeout(answerMs), async (talosctl) => {
-    const seen = await observe(() => talosctl.etcdMembers({ name: "the endpoint", address }));
-    // Don't fail: nothing answers at the endpoint of a lost cluster, and its repair must stay possible.
-    return seen.isKnown ? seen.value : [];
-  });
-  return members.map(({ hostname }) => hostname);
+  const tools = await connect(cluster);
+  const seen = tools && (await observe(() => tools.talosctl.etcdMembers({ name: "the endpoint", address })));
+  // Don't fail: nothing answers at the endpoint of a lost cluster, and its repair must stay possible.
+  return seen?.isKnown ? seen.value.map(({ hostname }) => hostname) : [];
 }
 
-/**
- * Runs `work` with talosctl. Returns an empty list if the tool fails or is missing, because a run that changes no node
- * doesn't need it.
- */
-async function ask<T>(cluster: Access, signal: AbortSignal, work: (talosctl: Talosctl) => Promise<T[]>): Promise<T[]> {
-  try {
-    return await new ClusterTools({ ...cluster, nodes: [] }, signal).use(({ talosctl }) => work(talosctl));
-  } catch (error) {
-    if (error instanceof ToolError) return [];
-    throw error;
-  }
+/** Returns null if a tool is missing, because a run that changes no node doesn't need it. */
+function connect(cluster: Access, signal?: AbortSignal): Promise<Tools | null> {
+  const live = new LiveCluster({ ...cluster, nodes: [] }, { signal, seconds: answerSeconds });
+  return live.connect().catch(ignoreToolError);
 }

@@ -8,8 +8,8 @@ import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { etcdPartition } from "../../talos/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
 import { wipeCommand } from "../etcd/learners.ts";
 import { findMachine } from "../observed/find-machine.ts";
@@ -66,10 +66,10 @@ export interface Membership {
 }
 
 /** Reads the members of a cluster. @throws Error if etcd or Kubernetes is not available */
-export function readMembership(nodes: GateNode[], { talosctl, kubectl }: Tools): Promise<Membership> {
+export function readMembership(nodes: GateNode[], { talosctl, kubernetes }: Tools): Promise<Membership> {
   return queryControlPlanes(controlPlanesOf(nodes), async (witness) => {
     const members = await talosctl.etcdMembers(witness);
-    return { witness, members, nodes: await (await kubectl()).nodes() };
+    return { witness, members, nodes: await kubernetes.nodes() };
   });
 }
 
@@ -149,9 +149,9 @@ export async function stageOf(node: GateNode, talosctl: Talosctl, timeoutSeconds
 }
 
 /** Waits until a kubelet registers its node, which only happens when it starts. */
-async function registers({ name }: GateNode, { kubectl }: Tools, timeoutSeconds: number): Promise<boolean> {
+async function registers({ name }: GateNode, { kubernetes }: Tools, timeoutSeconds: number): Promise<boolean> {
   const missing = await tryUntil(async () => {
-    const nodes = await (await kubectl()).nodes();
+    const nodes = await kubernetes.nodes();
     return nodes.some((node) => node.name === name) ? [] : [`Kubernetes has no node ${name}`];
   }, timeoutSeconds);
   return missing.length === 0;

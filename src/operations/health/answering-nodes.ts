@@ -1,6 +1,7 @@
 import { observe } from "../../model/observation.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 
 const nodesAtOnce = 32;
 
@@ -9,12 +10,11 @@ const nodesAtOnce = 32;
  * that Talos runs with this cluster's credentials, so these nodes need no probe. The timeout is short, because a node
  * that fails is probed afterwards.
  */
-export function findAnsweringNodes(cluster: RunningCluster): Promise<string[]> {
-  return new ClusterTools(cluster).use(async ({ talosctl }) => {
-    const names = await mapConcurrently(cluster.nodes, nodesAtOnce, async (node) => {
-      const configuration = await observe(() => talosctl.machineConfiguration(node, { timeoutSeconds: 5 }));
-      return configuration.isKnown ? [node.name] : [];
-    });
-    return names.flat();
+export async function findAnsweringNodes(cluster: RunningCluster): Promise<string[]> {
+  const { talosctl } = await new LiveCluster(cluster).connect();
+  const names = await mapConcurrently(cluster.nodes, nodesAtOnce, async (node) => {
+    const configuration = await observe(() => talosctl.machineConfiguration(node, { timeoutSeconds: 5 }));
+    return configuration.isKnown ? [node.name] : [];
   });
+  return names.flat();
 }

@@ -4,8 +4,9 @@ import { observe } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { tryUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { reporting } from "../clients/progress.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { describeCause, diagnoseNode, isFault } from "../observed/node-causes.ts";
@@ -19,9 +20,8 @@ export function isDown(seen: KubernetesNode): boolean {
 }
 
 /** Returns the nodes that are not ready, or whose static pods crash. @throws Error if Kubernetes does not answer */
-export async function findBroken(nodes: GateNode[], { kubectl }: Tools): Promise<GateNode[]> {
-  const api = await kubectl();
-  const [seen, pods] = await Promise.all([api.nodes(), api.mirrorPods()]);
+export async function findBroken(nodes: GateNode[], { kubernetes }: Tools): Promise<GateNode[]> {
+  const [seen, pods] = await Promise.all([kubernetes.nodes(), kubernetes.mirrorPods()]);
   const crashing = pods.filter(({ ready, problem }) => !ready && problem?.endsWith("BackOff"));
   const names = [
     ...seen.filter(isDown).map(({ name }) => name),
@@ -36,13 +36,13 @@ export async function findBroken(nodes: GateNode[], { kubectl }: Tools): Promise
  */
 export async function findWithoutApi(
   { cluster, progress }: Pick<OperationOptions, "cluster" | "progress">,
-  { kubectl, talosctl }: Tools,
+  { kubernetes, talosctl }: Tools,
 ): Promise<GateNode[]> {
   const [node, ...others] = controlPlanesOf([...cluster.nodes, ...(cluster.offline ?? [])]);
   if (!node || others.length > 0) return [];
   let isStopped = false;
   const poll = reporting("waiting for Kubernetes", progress, async () => {
-    if (await (await kubectl()).ready()) return [];
+    if (await kubernetes.ready()) return [];
     isStopped ||= await isApiServerStopped(node, talosctl);
     return [`the API server on ${node.name} does not answer`];
   });

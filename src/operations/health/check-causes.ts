@@ -2,7 +2,7 @@ import type { HealthCheck } from "../../config/health-check.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
 import { describeUnmet } from "../../util/wait.ts";
-import { quickRequests } from "../clients/query-cluster.ts";
+import { LiveCluster, quick } from "../clients/live-cluster.ts";
 import { foreignText } from "../observed/platform/foreign-text.ts";
 import type { Cause } from "../observed/platform/types.ts";
 import { Recovery } from "./recovery.ts";
@@ -17,7 +17,7 @@ export async function checkCauses(
   secrets: () => Promise<readonly string[]>,
 ): Promise<Cause[]> {
   const seen = await observe(async () => {
-    const kubectl = quickRequests(kubeconfig);
+    const { kubectl } = LiveCluster.atFile(kubeconfig, quick);
     const reasons = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
     return reasons.length > 0 ? foreignText(await secrets()).line(reasons.join("; ")) : "";
   });

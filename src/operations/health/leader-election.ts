@@ -7,9 +7,10 @@
 import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import { pause, type Unmet, waitClosely } from "../../util/wait.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { MirrorPod } from "../clients/kubernetes-nodes.ts";
 import { type LeaseSpec, Leases } from "../clients/leases.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { reporting } from "../clients/progress.ts";
 
 const elected = { "kube-controller-manager": "controller manager", "kube-scheduler": "scheduler" };
@@ -72,10 +73,9 @@ export class Leaders {
   }
 
   /** Returns why no leader is known to work without the leaving node. @throws Error if Kubernetes does not answer */
-  async reasons({ kubectl, write }: Tools): Promise<Unmet[]> {
-    const api = await kubectl();
-    const pods = await api.mirrorPods();
-    const leases = new Leases(api.kubectl, write);
+  async reasons({ kubectl, kubernetes }: Tools): Promise<Unmet[]> {
+    const pods = await kubernetes.mirrorPods();
+    const leases = new Leases(kubectl);
     const checks = Object.entries(elected)
       .filter(([component]) => pods.some((pod) => this.isCandidate(pod, component)))
       .map(([component, what]) => this.check(component, what, leases));

@@ -3,10 +3,10 @@
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
 import { type Unmet, waitUntil } from "../../util/wait.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster, quick } from "../clients/live-cluster.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
-import { quickKubectl } from "../clients/query-cluster.ts";
 import type { SharedAnswers } from "../clients/shared-answers.ts";
 import { ofNodes, withCauses } from "./wait-causes.ts";
 
@@ -33,7 +33,8 @@ export async function readNodeStates(
   kubeconfig: KubeconfigPath,
   answers?: SharedAnswers,
 ): Promise<Map<string, NodeState> | undefined> {
-  const nodes = await observe(() => new KubernetesNodes(answers?.kubectl ?? quickKubectl(kubeconfig)).nodes());
+  const { kubectl } = answers ?? LiveCluster.atFile(kubeconfig, quick);
+  const nodes = await observe(() => new KubernetesNodes(kubectl).nodes());
   return nodes.isKnown ? new Map(nodes.value.map((node) => [node.name, stateOf(node)])) : undefined;
 }
 
@@ -64,7 +65,9 @@ export function waitForNodes(
       return factsOfState(state).isReady ? [] : [{ text: `${node} is ${state}`, node, phase: "becoming ready" }];
     });
   };
-  const explained = cluster ? withCauses(ofNodes(cluster.nodes, new ClusterTools(cluster, signal)), unready) : unready;
+  const explained = cluster
+    ? withCauses(ofNodes(cluster.nodes, new LiveCluster(cluster, { signal })), unready)
+    : unready;
   const poll = reporting("Kubernetes", progress, explained, `${nodes.length} nodes`);
   return waitUntil(() => {
     signal.throwIfAborted();

@@ -8,11 +8,11 @@ import { waitReasons } from "../../model/guards.ts";
 import { offlineNames } from "../../model/offline.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import type { Unmet } from "../../util/wait.ts";
-import type { RecoveryOptions } from "../clients/cluster-tools.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { ObjectCondition } from "../clients/objects.ts";
+import type { RecoveryOptions } from "../clients/operation.ts";
 import type { LonghornVolume } from "../observed/storage/volume-longhorn.ts";
 import { StorageRecovery } from "./recovery-storage.ts";
 

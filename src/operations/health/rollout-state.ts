@@ -1,7 +1,9 @@
 /** Keeps the state of the gate, which only lets a node change while the cluster can tolerate losing it. */
 import { tryUntil, type Unmet, waitClosely } from "../../util/wait.ts";
+import { nodeOf } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import { nodeOf, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { reporting, unmetBy } from "../clients/progress.ts";
 import type { Leaders } from "./leader-election.ts";
 import { type Before, nodeReasons } from "./node-health.ts";
@@ -113,14 +115,14 @@ export class RolloutState {
   /** Returns what a node still lacks, and uncordons it if that is nothing. */
   private async settle(node: GateNode, update: NodeUpdate, tools: Tools): Promise<Unmet[]> {
     try {
-      const api = await tools.kubectl();
-      const missing = await nodeReasons(node, tools.talosctl, api, {
+      await tools.kubeconfig();
+      const missing = await nodeReasons(node, tools.talosctl, tools.kubernetes, {
         before: update.before,
         mustReboot: update.reboot,
       });
       if (missing.length === 0 && update.leaders) missing.push(...(await update.leaders.reasons(tools)));
       if (missing.length > 0) return missing;
-      if (update.cordoned) await api.uncordon(node.name, { hasRebooted: update.reboot });
+      if (update.cordoned) await tools.kubernetes.uncordon(node.name, { hasRebooted: update.reboot });
       if (update.before) this.tolerance.recovery.restart();
       this.unhealthy.delete(node.name);
       this.broken.delete(node.name);

@@ -1,9 +1,10 @@
 import { errorBehind, observe } from "../../model/observation.ts";
 import { tryUntil, type Unmet } from "../../util/wait.ts";
+import { offlineMembers } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
-import { offlineMembers, type RecoveryOptions } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions, RecoveryOptions } from "../clients/operation.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
 import { findWithoutApi, isApiServerStopped } from "./broken-nodes.ts";
@@ -82,7 +83,7 @@ export class Tolerance {
   /** All requests run together. */
   private async observe(request: Request, health: Promise<EtcdHealth[]>, tools: Tools): Promise<Facts> {
     const { node, interrupts, changing, planned, requireReady } = request;
-    const { talosctl, kubectl } = tools;
+    const { talosctl, kubectl, kubeconfig } = tools;
     const members = observe(async () => {
       const states = [...(await health), ...offlineMembers(this.options.cluster)];
       return observeEtcd(states, node, talosctl);
@@ -93,7 +94,7 @@ export class Tolerance {
       members,
       observe(() => this.kubernetes.ask(node, () => readKubernetes(node, tools))),
       this.crashingKubelets(others, talosctl),
-      interrupts ? observe(async () => this.recovery.check((await kubectl()).kubectl)) : undefined,
+      interrupts ? observe(() => kubeconfig().then(() => this.recovery.check(kubectl))) : undefined,
     ]);
     return { etcd, kubernetes, crashingKubelets, replicas };
   }
@@ -103,7 +104,7 @@ export class Tolerance {
       case "nodeHangs":
         return hangs(node, controlPlanesOf(this.options.cluster.nodes), tools.talosctl);
       case "apiStaysSilent":
-        return staysSilent(tools.kubectl);
+        return staysSilent(tools);
       case "apiServerIsStopped":
         // Talos is queried first, so that a single failed request or a missing route starts no wait.
         return (
@@ -129,8 +130,7 @@ export class Tolerance {
   }
 }
 
-async function readKubernetes({ role }: GateNode, { kubectl }: Tools): Promise<KubernetesState> {
-  const api = await kubectl();
+async function readKubernetes({ role }: GateNode, { kubernetes: api }: Tools): Promise<KubernetesState> {
   const [nodes, pods] = await Promise.all([api.nodes(), role === "controlplane" ? api.mirrorPods() : undefined]);
   return { nodes, pods };
 }
@@ -142,9 +142,9 @@ async function hangs(node: GateNode, controlPlanes: GateNode[], talosctl: Talosc
   return (await Promise.all(controlPlanes.filter(({ name }) => name !== node.name).map(answers))).includes(true);
 }
 
-async function staysSilent(kubectl: Tools["kubectl"]): Promise<boolean> {
+async function staysSilent({ kubernetes }: Tools): Promise<boolean> {
   const errors = await tryUntil(async () => {
-    await (await kubectl()).nodes();
+    await kubernetes.nodes();
   }, silentSeconds);
   return errors.length > 0;
 }

@@ -1,7 +1,7 @@
 /** Adds Talos' diagnosis to the waits for nodes, which only see the consequences, such as "is booting". */
 import { optionalDetail } from "../../model/observation.ts";
 import { describeUnmet, LastingError, pollClock, type Unmet } from "../../util/wait.ts";
-import type { ClusterTools } from "../clients/cluster-tools.ts";
+import type { LiveCluster } from "../clients/live-cluster.ts";
 import { type Progress, reporting, unmetBy } from "../clients/progress.ts";
 import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { describeCause, diagnoseNodes, isFault, type NodeCause, summarizeCause } from "../observed/node-causes.ts";
@@ -40,11 +40,11 @@ export function withCauses(diagnose: Diagnosis, poll: () => Promise<Unmet[]>): (
 /** Returns a poll for one node that reports its unmet conditions with their causes. */
 export function waitingFor(
   node: NodeAddress,
-  tools: Talosctl | ClusterTools,
+  access: Talosctl | LiveCluster,
   progress: Progress | undefined,
   poll: () => Promise<Unmet[]>,
 ): () => Promise<string[]> {
-  return reporting(`waiting for ${node.name}`, progress, withCauses(ofNodes([node], tools), poll));
+  return reporting(`waiting for ${node.name}`, progress, withCauses(ofNodes([node], access), poll));
 }
 
 /**
@@ -54,13 +54,13 @@ export function waitingFor(
  */
 export function ofNodes(
   nodes: NodeAddress[],
-  tools: Talosctl | ClusterTools,
+  access: Talosctl | LiveCluster,
   otherwise: NodeAddress[] = nodes,
 ): Diagnosis {
-  return (unmet) => {
+  return async (unmet) => {
     const words = new Set(unmet.flatMap((each) => describeUnmet(each).split(/[^\w.-]+/)));
     const named = nodes.filter(({ name }) => words.has(name));
-    const ask = (talosctl: Talosctl) => diagnoseNodes(named.length > 0 ? named : otherwise, talosctl);
-    return tools instanceof Talosctl ? ask(tools) : tools.use(({ talosctl }) => ask(talosctl));
+    const talosctl = access instanceof Talosctl ? access : (await access.connect()).talosctl;
+    return diagnoseNodes(named.length > 0 ? named : otherwise, talosctl);
   };
 }

@@ -1,10 +1,11 @@
 /** Finds a downstream cluster through its management cluster, also while it is being created. `management` is a kubeconfig. */
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { requireWithin } from "../../util/wait.ts";
-import { withKubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { findObject } from "../clients/write-objects.ts";
-import { readCredentials } from "./running-cluster.ts";
+import { readCredentials } from "./downstream-cluster.ts";
 
 /** Seconds to wait for Argo CD or Flux to create a cluster from Git, or for its first control plane to start. */
 const startSeconds = 1800;
@@ -12,9 +13,8 @@ const startSeconds = 1800;
 /** Returns the UID of the `Cluster`, which changes when the cluster is created again; undefined if there is none. */
 export async function readClusterUid(management: KubeconfigText, name: string): Promise<string | undefined> {
   const place = ["clusters.cluster.x-k8s.io", name, "--namespace", name];
-  const found = await withKubectl(management, "cannot find it", (kubectl) =>
-    findObject<{ metadata: { uid: string } }>(kubectl, ...place),
-  );
+  const { kubectl } = LiveCluster.at(management);
+  const found = await explained("cannot find it", findObject<{ metadata: { uid: string } }>(kubectl, ...place));
   return found?.metadata.uid;
 }
 
@@ -32,7 +32,7 @@ export async function waitForClusterUid(management: KubeconfigText, name: string
 }
 
 export function readKubeconfig(management: KubeconfigText, name: string): Promise<KubeconfigText> {
-  return withKubectl(management, "cannot reach it", (kubectl) => readCredentials(kubectl, name, "kubeconfig"));
+  return explained("cannot reach it", readCredentials(LiveCluster.at(management).kubectl, name, "kubeconfig"));
 }
 
 /** Returns the kubeconfig of a cluster as soon as its API answers; undefined if the cluster does not exist. */
@@ -41,9 +41,8 @@ export async function waitForApi(management: KubeconfigText, name: string): Prom
   let kubeconfig = "";
   await requireWithin(startSeconds, async () => {
     kubeconfig = await readKubeconfig(management, name);
-    await withKubectl(kubeconfig, "its Kubernetes API does not answer", (kubectl) =>
-      kubectl("get", "namespaces", "--output", "name"),
-    );
+    const { kubectl } = LiveCluster.at(kubeconfig);
+    await explained("its Kubernetes API does not answer", kubectl("get", "namespaces", "--output", "name"));
   });
   return kubeconfig;
 }

@@ -1,6 +1,7 @@
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { observeList } from "../clients/query-cluster.ts";
+import { LiveCluster, quick } from "../clients/live-cluster.ts";
 import { describeMachines, type Machine, parseMachines } from "./machines.ts";
 
 /** Reads the machines of downstream clusters from a management cluster, by cluster; undefined if that fails. */
@@ -8,7 +9,8 @@ export async function readDownstreamMachines(
   kubeconfig: KubeconfigPath,
   clusters: readonly string[],
 ): Promise<Map<string, Machine[]> | undefined> {
-  const text = await observeList(kubeconfig, resourceTypes.machine, "--all-namespaces");
+  const { kubectl } = LiveCluster.atFile(kubeconfig, quick);
+  const text = await observe(() => kubectl("get", resourceTypes.machine, "--all-namespaces", "--output", "json"));
   if (!text.isKnown) return undefined;
   const machines = parseMachines(text.value);
   return new Map(clusters.map((name) => [name, machines.filter(({ cluster }) => cluster === name)]));

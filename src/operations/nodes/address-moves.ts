@@ -9,8 +9,10 @@ import { cli } from "../../config/command-name.ts";
 import { shortName } from "../../model/node-names.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { requireWithin } from "../../util/wait.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { NodeChanges } from "../gate/node-changes.ts";
@@ -60,7 +62,7 @@ export class AddressMoves extends Operation<MoveOptions> {
    */
   moveDisplaced(): Promise<void> {
     const { cluster, deployed, machineConfiguration, spared } = this.options;
-    this.displaced ??= this.tools.use(async ({ talosctl }) => {
+    this.displaced ??= this.live.connect().then(async ({ talosctl }) => {
       for (const node of cluster.nodes.filter(({ name }) => deployed.nodes.get(name)?.foundAt && !spared?.has(name))) {
         if (!(await linkProblem(node, "", await machineConfiguration(node.name), talosctl))) await this.move(node.name);
       }
@@ -78,32 +80,31 @@ export class AddressMoves extends Operation<MoveOptions> {
     if (!node || !address || address === before) return;
     const configuration = await this.options.machineConfiguration(name);
     const move = { configuration, address, progress: this.options.progress };
-    await this.tools.use(async (tools) => {
-      const isBehind = node.nextAddress !== undefined;
-      const problem = isBehind && (await this.problemOf(node, address, configuration, tools));
-      if (problem) throw new Error(`${name} was not changed: ${problem}`);
-      if (cluster.isNew)
-        return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
-      await this.options.lock.hold();
-      // Install empty machines first. The machine at the new address can be one, as all are after a move to another
-      // subnet.
-      await this.options.rejoin("configurations");
-      if (isBehind) {
-        // Upgrade first: once the node has its new configuration, nothing would show that it still needs other
-        // extensions.
-        const running = await tools.talosctl.machineConfiguration(node);
-        if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
-        await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, update) =>
-          rebootNode(node, own, { ...move, update }),
-        );
-      } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
-        throw new Error(
-          `${name} answers neither at ${before} nor at ${address}; check its console, then run \`up\` again`,
-        );
-      }
-      if (node.role === "worker") return;
-      await requireWithin(healthTimeoutSeconds, () => peerReasons(node, tools));
-    });
+    const tools = await this.live.connect();
+    const isBehind = node.nextAddress !== undefined;
+    const problem = isBehind && (await this.problemOf(node, address, configuration, tools));
+    if (problem) throw new Error(`${name} was not changed: ${problem}`);
+    if (cluster.isNew)
+      return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
+    await this.options.lock.hold();
+    // Install empty machines first. The machine at the new address can be one, as all are after a move to another
+    // subnet.
+    await this.options.rejoin("configurations");
+    if (isBehind) {
+      // Upgrade first: once the node has its new configuration, nothing would show that it still needs other
+      // extensions.
+      const running = await tools.talosctl.machineConfiguration(node);
+      if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
+      await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, update) =>
+        rebootNode(node, own, { ...move, update }),
+      );
+    } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
+      throw new Error(
+        `${name} answers neither at ${before} nor at ${address}; check its console, then run \`up\` again`,
+      );
+    }
+    if (node.role === "worker") return;
+    await requireWithin(healthTimeoutSeconds, () => peerReasons(node, tools));
   }
 
   private async problemOf(node: GateNode, address: string, next: string, { talosctl }: Tools) {

@@ -1,17 +1,13 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available and all control planes vote. */
 
 import { cli, needsRealCluster } from "../../config/command-name.ts";
-import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
 import { HintedError } from "../../model/message.ts";
-import { withPrivateFolder } from "../../util/private-folder.ts";
-import { requireTools } from "../../util/required-tools.ts";
 import { describeUnmet, tryUntil, waitUntil } from "../../util/wait.ts";
 import { etcdState } from "../clients/bootstrap-state.ts";
 import { queryControlPlanes } from "../clients/cluster-nodes.ts";
-import { kubectlFor } from "../clients/kubectl.ts";
-import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
-import { type EtcdMember, type NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { firstLearnerHint, isMemberOn, learnerHint, strayLearnerHint } from "../etcd/learners.ts";
 import { ofNodes, waitingFor, withCauses } from "../health/wait-causes.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
@@ -30,16 +26,15 @@ export async function bootstrap(
   joining = false,
   progress?: Progress,
 ): Promise<"bootstrapped" | "exists"> {
-  requireTools(request.talos);
-  return withPrivateFolder(async (folder) => {
-    const talosctl = new Talosctl(request.talos, await folder.write("talosconfig", talosconfig));
-    const result = await ensureEtcd(request, talosctl, joining, progress);
-    progress?.("waiting for Kubernetes");
-    await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig), progress);
-    // Only a new cluster waits for all voters. Nodes that join a running cluster can get their configuration later.
-    if (!joining) await waitForVoters(request, talosctl, progress, (node) => firstLearnerHint(node, talosctl));
-    return result;
-  });
+  // Without `nodes`, talosctl does not ask a machine for its name before the bootstrap.
+  const cluster = { name: request.cluster, talos: request.talos, nodes: [], talosconfig: async () => talosconfig };
+  const { talosctl } = await new LiveCluster(cluster).connect();
+  const result = await ensureEtcd(request, talosctl, joining, progress);
+  progress?.("waiting for Kubernetes");
+  await waitForKubernetes(request, talosctl, progress);
+  // Only a new cluster waits for all voters. Nodes that join a running cluster can get their configuration later.
+  if (!joining) await waitForVoters(request, talosctl, progress, (node) => firstLearnerHint(node, talosctl));
+  return result;
 }
 
 async function ensureEtcd(
@@ -107,12 +102,11 @@ async function bootstrapFirst(first: NodeAddress, request: BootstrapRequest, tal
 export async function waitForKubernetes(
   request: BootstrapRequest,
   talosctl: Talosctl,
-  write: (kubeconfig: KubeconfigText) => Promise<KubeconfigPath>,
   progress?: Progress,
 ): Promise<void> {
   const poll = withCauses(ofNodes(request.controlPlanes, talosctl), async () => {
     const isReady = await queryControlPlanes(request.controlPlanes, async (node) =>
-      new KubernetesNodes(kubectlFor(await write(await talosctl.kubeconfig(node)))).ready(),
+      LiveCluster.at(await talosctl.kubeconfig(node)).kubernetes.ready(),
     );
     return isReady ? [] : ["the Kubernetes API is not ready"];
   });

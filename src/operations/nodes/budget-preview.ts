@@ -2,7 +2,7 @@ import { rolloutSetting } from "../../config/rollout.ts";
 import { meaningOf } from "../../model/effects.ts";
 import { observe } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
-import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import {
   type Budget,
   isOverridden,
@@ -29,9 +29,7 @@ export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | 
 
   /** Only warns about a failure, because the drain in `up` obeys the budgets anyway. */
   private async read(): Promise<Budget[]> {
-    const seen = await whileAnswering(() =>
-      observe(() => this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl))),
-    );
+    const seen = await whileAnswering(() => observe(() => lastingBudgets(this.live.kubectl)));
     if (seen?.isKnown === false)
       this.options.log(`cannot check whether a disruption budget blocks a drain: ${seen.reason}`);
     return seen?.isKnown ? seen.value : [];

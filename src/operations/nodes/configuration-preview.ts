@@ -13,7 +13,8 @@ import { observe } from "../../model/observation.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { changedPathsOf, mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { changesBootSettings, rebootsOn } from "../configuration/boot-settings.ts";
 import { changedValues, patchedSettings } from "../configuration/changed-values.ts";
@@ -96,11 +97,10 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
     const node = cluster.nodes.find((candidate) => candidate.name === name);
     const installation = node && (await this.describeInstallation(node));
     if (!node || installation) return installation;
-    return this.tools.use(async ({ talosctl }) => {
-      const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
-      const problem = await this.problemOf(node, running, await machineConfiguration(name), talosctl);
-      return problem ? this.refusal("its configuration", problem) : undefined;
-    });
+    const { talosctl } = await this.live.connect();
+    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+    const problem = await this.problemOf(node, running, await machineConfiguration(name), talosctl);
+    return problem ? this.refusal("its configuration", problem) : undefined;
   }
 
   private async problemOf(
@@ -129,73 +129,70 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
   private async isRepair(): Promise<boolean> {
     const { cluster, isReplacing, configured = cluster.nodes } = this.options;
     if (cluster.isNew || isReplacing) return true;
-    return this.tools.use(async (tools) => {
-      const machines = await Promise.all(configured.map((node) => findMachine(node, tools)));
-      if (machines.some((machine) => machine?.status.stage === "maintenance")) return true;
-      return !(await readEtcdHealth(cluster.nodes, tools.talosctl)).some(({ healthy }) => healthy);
-    });
+    const tools = await this.live.connect();
+    const machines = await Promise.all(configured.map((node) => findMachine(node, tools)));
+    if (machines.some((machine) => machine?.status.stage === "maintenance")) return true;
+    return !(await readEtcdHealth(cluster.nodes, tools.talosctl)).some(({ healthy }) => healthy);
   }
 
   /** Describes the installation of a bare-metal machine, or why it is refused. Undefined if it is already installed. */
   private async describeInstallation(node: GateNode): Promise<PlannedChange | undefined> {
     if (!node.maintenanceAddress) return undefined;
-    return this.tools.use(async (tools) => {
-      const found = await findMachine(node, tools);
-      const isInstalled = found !== undefined && !["maintenance", "installing"].includes(found.status.stage);
-      const problem =
-        this.options.cluster.isNew && !isInstalled
-          ? await movedProblem(node, tools)
-          : ((await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
-      if (problem) return this.refusal("its configuration", problem);
-      return found?.status.stage === "maintenance"
-        ? previewInstallation({ ...node, maintenanceAddress: found.at.address }, this.options.cluster)
-        : undefined;
-    });
+    const tools = await this.live.connect();
+    const found = await findMachine(node, tools);
+    const isInstalled = found !== undefined && !["maintenance", "installing"].includes(found.status.stage);
+    const problem =
+      this.options.cluster.isNew && !isInstalled
+        ? await movedProblem(node, tools)
+        : ((await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
+    if (problem) return this.refusal("its configuration", problem);
+    return found?.status.stage === "maintenance"
+      ? previewInstallation({ ...node, maintenanceAddress: found.at.address }, this.options.cluster)
+      : undefined;
   }
 
-  private compare(node: GateNode): Promise<PlannedChange> {
-    return this.tools.use(async (tools) => {
-      const { talosctl, write } = tools;
-      const next = await this.options.machineConfiguration(node.name);
-      // Use a short timeout, because previews often run without access to the nodes.
-      const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
-      if (this.options.isUpgrade) await this.options.describeUpgrade();
-      const paths = changedPathsOf(running, next);
-      // With DHCP, the address is not in the configuration, so name that change separately.
-      if (paths.length === 0 && node.nextAddress) paths.push("its address");
-      await this.options.describeEdit(node, running, next, tools);
-      if (paths.length === 0) return { what: "only its format", impact: "none" };
-      const what = listed(paths);
-      const { values } = this.options;
-      const known = values?.publicOf(node.name) ?? { before: "", after: "" };
-      values?.report(node.name, changedValues(running, next, known));
-      const problem = await this.problemOf(node, running, next, talosctl);
-      if (problem) return this.refusal(what, problem);
-      if (!sameVersions(versionsIn(running), versionsIn(next))) {
-        await this.options.describeUpgrade();
-        // Predict the reboot without a dry run, because the node's current Talos may not support the new configuration.
-        const reboot = node.nextAddress !== undefined || rebootsOn(talosOf(node, this.options), running, next);
-        if (reboot) await this.options.describeDrains([node.name]);
-        const settings = patchedSettings(running, next);
-        const patched = {
-          what: listed(settings.map(({ name }) => name)),
-          values: changedValues(running, next, known, settings),
-        };
-        return { what, impact: reboot ? "reboot-after-upgrade" : "after-upgrade", patched };
-      }
-      const dryRun = await talosctl.dryRun(node, await write(`${node.name}.yaml`, next));
-      const reboot =
-        dryRun.reboot ||
-        node.nextAddress !== undefined ||
-        changesBootSettings(running, next, talosOf(node, this.options));
+  private async compare(node: GateNode): Promise<PlannedChange> {
+    const tools = await this.live.connect();
+    const { talosctl } = tools;
+    const next = await this.options.machineConfiguration(node.name);
+    // Use a short timeout, because previews often run without access to the nodes.
+    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 });
+    if (this.options.isUpgrade) await this.options.describeUpgrade();
+    const paths = changedPathsOf(running, next);
+    // With DHCP, the address is not in the configuration, so name that change separately.
+    if (paths.length === 0 && node.nextAddress) paths.push("its address");
+    await this.options.describeEdit(node, running, next, tools);
+    if (paths.length === 0) return { what: "only its format", impact: "none" };
+    const what = listed(paths);
+    const { values } = this.options;
+    const known = values?.publicOf(node.name) ?? { before: "", after: "" };
+    values?.report(node.name, changedValues(running, next, known));
+    const problem = await this.problemOf(node, running, next, talosctl);
+    if (problem) return this.refusal(what, problem);
+    if (!sameVersions(versionsIn(running), versionsIn(next))) {
+      await this.options.describeUpgrade();
+      // Predict the reboot without a dry run, because the node's current Talos may not support the new configuration.
+      const reboot = node.nextAddress !== undefined || rebootsOn(talosOf(node, this.options), running, next);
       if (reboot) await this.options.describeDrains([node.name]);
-      const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
-      const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
-      const later = usedLater().flatMap(([setting, reason]) =>
-        !reboot && isChanged(setting) ? [`, but ${reason}`] : [],
-      );
-      return { what, impact: reboot ? "reboot" : "no-reboot", detail: [...new Set(later)].join("") };
-    });
+      const settings = patchedSettings(running, next);
+      const patched = {
+        what: listed(settings.map(({ name }) => name)),
+        values: changedValues(running, next, known, settings),
+      };
+      return { what, impact: reboot ? "reboot-after-upgrade" : "after-upgrade", patched };
+    }
+    const dryRun = await talosctl.dryRun(node, next);
+    const reboot =
+      dryRun.reboot ||
+      node.nextAddress !== undefined ||
+      changesBootSettings(running, next, talosOf(node, this.options));
+    if (reboot) await this.options.describeDrains([node.name]);
+    const valueIn = (text: string, setting: string) => valueAt(mainDocumentOf(text), setting.split("."));
+    const isChanged = (setting: string) => !isDeepStrictEqual(valueIn(running, setting), valueIn(next, setting));
+    const later = usedLater().flatMap(([setting, reason]) =>
+      !reboot && isChanged(setting) ? [`, but ${reason}`] : [],
+    );
+    return { what, impact: reboot ? "reboot" : "no-reboot", detail: [...new Set(later)].join("") };
   }
 }
 

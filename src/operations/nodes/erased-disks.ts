@@ -3,12 +3,11 @@
  * their data.
  */
 import { featureParts } from "../../features.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import type { LiveCluster } from "../clients/live-cluster.ts";
 import type { Erasure } from "../observed/storage/erased-claims.ts";
 
 export interface ErasureAccess {
-  /** Runs `work` with access to the cluster. */
-  withTools: (work: (tools: Tools) => Promise<void>) => Promise<void>;
+  live: LiveCluster;
   /** Receives failures. @default they are not reported, because a later attempt reports them */
   warn?: (message: string) => void;
 }

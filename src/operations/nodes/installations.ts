@@ -9,7 +9,8 @@
 import { optionalDetail } from "../../model/observation.ts";
 import { describeUnmet, type Unmet, waitUntil } from "../../util/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { isVerbose, reporting, summarize } from "../clients/progress.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { install } from "../configuration/first-configuration.ts";

@@ -7,19 +7,18 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
 import { fieldManager, listType } from "../clients/kubectl.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { LonghornNode } from "../observed/storage/volume-longhorn.ts";
 
 /** A failure is only reported, because it must not stop the recovery of a node. */
 export async function renewLonghornDisks(
   nodes: readonly string[],
-  tools: Pick<Tools, "kubectl">,
+  { kubectl }: Pick<Tools, "kubectl">,
   log: (message: string) => void,
 ): Promise<void> {
   if (nodes.length === 0) return;
   try {
-    const { kubectl } = await tools.kubectl();
     for (const { metadata, spec, status } of await listType<LonghornNode>(kubectl, "nodes.longhorn.io")) {
       const { name, namespace } = metadata;
       if (!nodes.includes(name)) continue;

@@ -10,7 +10,8 @@ import { namesCanChange } from "../../model/disk-names.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { waitUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation } from "../clients/operation.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { ClusterLock } from "../guards/cluster-lock.ts";
 import {
@@ -41,24 +42,23 @@ interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
 
 export class MetalReplacement extends Operation<MetalReplacementOptions> {
   /** @throws Error unless an empty machine waits for the node afterwards, or is being installed */
-  empty(): Promise<void> {
+  async empty(): Promise<void> {
     const { cluster, plan, isBootedLater } = this.options;
     const node = cluster.nodes.find(({ name }) => name === plan.name) as GateNode;
     const lock = new ClusterLock({ cluster, command: "replace" });
-    return this.tools.use(async (tools) => {
-      this.refuse(await unknownMachineProblem(node, tools));
-      const found = await findMachine(node, tools);
-      const stage = found?.status.stage;
-      // This check also waits until Kubernetes has noticed that the old machine is gone. Until then, `up` would skip
-      // the node.
-      if (!found || stage === "maintenance") this.refuse(await oldMachineProblem(node, cluster, tools));
-      if (!found) return this.refuse(isBootedLater ? undefined : await describeMissing(node, tools));
-      if (stage === "installing") return;
-      await lock.use(async () => {
-        if (stage === "maintenance") return this.refuse(await this.diskProblem(node, found.at, tools));
-        if (stage !== "resetting") await this.reset({ ...node, address: found.at.address }, lock, tools);
-        await this.waitUntilEmpty(node, tools);
-      });
+    const tools = await this.live.connect();
+    this.refuse(await unknownMachineProblem(node, tools));
+    const found = await findMachine(node, tools);
+    const stage = found?.status.stage;
+    // This check also waits until Kubernetes has noticed that the old machine is gone. Until then, `up` would skip
+    // the node.
+    if (!found || stage === "maintenance") this.refuse(await oldMachineProblem(node, cluster, tools));
+    if (!found) return this.refuse(isBootedLater ? undefined : await describeMissing(node, tools));
+    if (stage === "installing") return;
+    await lock.use(async () => {
+      if (stage === "maintenance") return this.refuse(await this.diskProblem(node, found.at, tools));
+      if (stage !== "resetting") await this.reset({ ...node, address: found.at.address }, lock, tools);
+      await this.waitUntilEmpty(node, tools);
     });
   }
 

@@ -2,7 +2,7 @@ import type { AddressPlan } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import { tryUntil } from "../../util/wait.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 
 /** Time for a VIP to be elected, or for a load balancer to notice an API server. */
 const answerSeconds = 90;
@@ -25,28 +25,26 @@ export class NewEndpoint extends Operation<EndpointOptions> {
   async before(name: string): Promise<void> {
     const { cluster, vip } = this.options;
     if (this.hasAnswered) return;
-    await this.tools.use(async (tools) => {
-      const held = controlPlanesOf(cluster.nodes).map(
-        async (node) =>
-          (await tools.talosctl.addresses(node)).includes(vip) && (await (await tools.kubectl()).ready(node.address)),
-      );
-      const answers = await Promise.all(held.map((each) => observe(() => each)));
-      // If no node is known to hold the VIP, the check is repeated before the next node, and after the rollout.
-      if (answers.some((each) => each.isKnown && each.value))
-        await this.require(`${name} was not changed, because`, tools);
-    });
+    const { talosctl, kubernetes } = await this.live.connect();
+    const held = controlPlanesOf(cluster.nodes).map(
+      async (node) => (await talosctl.addresses(node)).includes(vip) && (await kubernetes.ready(node.address)),
+    );
+    const answers = await Promise.all(held.map((each) => observe(() => each)));
+    // If no node is known to hold the VIP, the check is repeated before the next node, and after the rollout.
+    if (answers.some((each) => each.isKnown && each.value)) await this.require(`${name} was not changed, because`);
   }
 
   /** Runs after the rollout. */
   async after(): Promise<void> {
     await this.options.beforeRepair([]);
-    await this.tools.use((tools) => this.require("the rollout has ended, but", tools));
+    await this.require("the rollout has ended, but");
   }
 
-  private async require(result: string, { kubectl }: Tools): Promise<void> {
+  private async require(result: string): Promise<void> {
+    const { kubectl } = await this.live.connect();
     const { endpoint } = this.options;
-    const ask = async (...flags: string[]) =>
-      (await kubectl()).kubectl("get", "--raw", "/readyz", "--server", endpoint, "--request-timeout=10s", ...flags);
+    const ask = (...flags: string[]) =>
+      kubectl("get", "--raw", "/readyz", "--server", endpoint, "--request-timeout=10s", ...flags);
     const reasons = await tryUntil(async () => {
       // Try the endpoint's own name first, because a proxy can route by it. Fall back to `kubernetes`, because a node's
       // certificate only gets the new name with the new configuration.

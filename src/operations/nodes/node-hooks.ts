@@ -27,7 +27,7 @@ import { requireDeletable } from "../../proxmox/vms/vm-lock.ts";
 import type { MachineContext } from "../../talos/infrastructure.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { ClusterTools } from "../clients/cluster-tools.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
@@ -244,8 +244,8 @@ export class NodeHooks {
     const running = options.cluster.nodes.filter(
       (node) => node.role === "controlplane" && !created.configurations.has(node.name),
     );
-    const tools = new ClusterTools({ ...options.cluster, talosconfig: async () => talosconfig() });
-    const holder = await observe(() => tools.use(({ talosctl }) => vipHolder(running, endpoint, talosctl)));
+    const live = new LiveCluster({ ...options.cluster, talosconfig: async () => talosconfig() });
+    const holder = await observe(async () => vipHolder(running, endpoint, (await live.connect()).talosctl));
     return holder.isKnown ? holder.value : undefined;
   }
 

@@ -1,21 +1,19 @@
 /** Reads the status and the system logs of nodes, for a bug report. It reads no logs of workloads. */
 
 import { messageOf } from "../../model/message.ts";
-import { withPrivateFolder } from "../../util/private-folder.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { RunningCluster } from "../clients/cluster-tools.ts";
-import { Talosctl } from "../clients/talosctl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
 
 const lines = 500;
 const timeoutSeconds = 20;
 const services = ["machined", "controller-runtime", "cri", "kubelet"];
 
 /** Returns titles and texts. The text of a request that has failed is its error. */
-export function readNodeLogs({ talos, nodes, talosconfig }: RunningCluster): Promise<[string, string][]> {
-  return withPrivateFolder(async ({ write }) => {
-    const talosctl = new Talosctl(talos, await write("talosconfig", await talosconfig()));
-    return (await Promise.all(nodes.map((node) => logsOf(node, talosctl)))).flat();
-  });
+export async function readNodeLogs(cluster: RunningCluster): Promise<[string, string][]> {
+  const talosctl = await new LiveCluster(cluster).talosctl();
+  return (await Promise.all(cluster.nodes.map((node) => logsOf(node, talosctl)))).flat();
 }
 
 async function logsOf(node: GateNode, talosctl: Talosctl): Promise<[string, string][]> {

@@ -15,10 +15,11 @@ import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { nodeMetadataPatch } from "../../talos/config/kubelet.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type KubernetesNode, type NodePatch, ownedMark } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { NodeObject } from "../clients/objects.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import {
   changeOf,
   describeMetadata,
@@ -108,13 +109,14 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   async describeDue(seen: readonly KubernetesNode[]): Promise<string[]> {
     const nodes = this.candidates(seen).filter(({ name }) => seen.some((node) => node.name === name));
     if (nodes.length === 0) return [];
-    const describe = async (tools: Tools): Promise<string[]> => {
+    const describe = async (): Promise<string[]> => {
+      const tools = await this.live.connect();
       const due = await this.findDue(nodes, tools);
       for (const { object, wanted } of due) await this.report(object, changeOf(object, wanted), tools);
       // With a refresh, as in `drift`, a node without a record only gets the warning above, and is not returned.
       return due.flatMap(({ object }) => (recordOn(object) || !this.options.isRefreshed ? object.metadata.name : []));
     };
-    const due = await whileAnswering(() => observe(() => this.tools.use(describe)));
+    const due = await whileAnswering(() => observe(describe));
     if (due?.isKnown === false)
       this.options.log(`cannot check the taints and labels of nodes: ${due.reason}`, { reason: "postponed" });
     return due?.isKnown ? due.value : [];
@@ -134,17 +136,16 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       Promise.reject(
         new Error(`cannot set the taints and labels of nodes: ${messageOf(error)}; run \`up\` again`, { cause: error }),
       );
-    await this.tools.use(async (tools) => {
-      const due = await this.findDue(nodes, tools).catch(failed);
-      if (due.length === 0) return;
-      await beforeRepair(due.map(({ object }) => object.metadata.name));
-      if (!cluster.isNew) await lock.hold();
-      for (const { object, wanted } of due) {
-        const change = changeOf(object, wanted);
-        if (!cluster.isNew && change.added.taints.some(evicts)) await this.report(object, change, tools).catch(failed);
-        await write(object.metadata.name, tools, (current) => patchFor(current, wanted), object).catch(failed);
-      }
-    });
+    const tools = await this.live.connect();
+    const due = await this.findDue(nodes, tools).catch(failed);
+    if (due.length === 0) return;
+    await beforeRepair(due.map(({ object }) => object.metadata.name));
+    if (!cluster.isNew) await lock.hold();
+    for (const { object, wanted } of due) {
+      const change = changeOf(object, wanted);
+      if (!cluster.isNew && change.added.taints.some(evicts)) await this.report(object, change, tools).catch(failed);
+      await write(object.metadata.name, tools, (current) => patchFor(current, wanted), object).catch(failed);
+    }
   }
 
   /**
@@ -165,9 +166,9 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   /**
    * Returns the nodes whose taints, labels or record must change. A node that does not answer is left to a later run.
    */
-  private async findDue(nodes: readonly GateNode[], { talosctl, kubectl }: Tools): Promise<DueNode[]> {
+  private async findDue(nodes: readonly GateNode[], { talosctl, kubernetes }: Tools): Promise<DueNode[]> {
     const { isRefreshed, log } = this.options;
-    const objects = await (await kubectl()).objects();
+    const objects = await kubernetes.objects();
     const found = nodes.map(async (node): Promise<DueNode[]> => {
       const object = objects.find(({ metadata }) => metadata.name === node.name);
       if (!object) return [];
@@ -186,7 +187,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     return (await Promise.all(found)).flat();
   }
 
-  private async report(object: NodeObject, change: MetadataChange, { kubectl }: Tools): Promise<void> {
+  private async report(object: NodeObject, change: MetadataChange, { kubernetes }: Tools): Promise<void> {
     const { name } = object.metadata;
     const steps = Object.entries({ sets: change.added, removes: change.removed }).flatMap(([verb, metadata]) =>
       isEmpty(metadata) ? [] : `${verb} ${describeMetadata(metadata)}`,
@@ -195,7 +196,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     if (steps.length === 0 || this.described.has(text)) return;
     this.described.add(text);
     const { taints } = change.added;
-    const pods = taints.some(evicts) ? evictedBy(taints, await (await kubectl()).podsOn(name)) : [];
+    const pods = taints.some(evicts) ? evictedBy(taints, await kubernetes.podsOn(name)) : [];
     if (pods.length === 0) return this.options.log(text);
     const evicted = joinTruncated(pods, namedPods);
     this.options.log(`${text}; Kubernetes then evicts ${evicted}, and ignores disruption budgets`, {
@@ -214,8 +215,8 @@ function isSettled({ added, removed }: MetadataChange): boolean {
   return isEmpty(union(added, removed));
 }
 
-async function read(name: string, { kubectl }: Tools): Promise<NodeObject | undefined> {
-  return (await (await kubectl()).objects()).find(({ metadata }) => metadata.name === name);
+async function read(name: string, { kubernetes }: Tools): Promise<NodeObject | undefined> {
+  return (await kubernetes.objects()).find(({ metadata }) => metadata.name === name);
 }
 
 /** Patches a node if it is registered. @param known saves the first request */
@@ -228,7 +229,7 @@ async function write(
   const patchOnce = async (attempt: number): Promise<void> => {
     const object = attempt === 1 && known ? known : await read(name, tools);
     const patch = object && patchOf(object);
-    if (object && patch) await (await tools.kubectl()).patch(object, patch);
+    if (object && patch) await tools.kubernetes.patch(object, patch);
   };
   await pRetry(patchOnce, {
     retries: attempts - 1,

@@ -9,8 +9,10 @@ import { onlineNodes } from "../../model/offline.ts";
 import type { ProxmoxApi } from "../../proxmox/api.ts";
 import { VmControl } from "../../proxmox/vms/vm-control.ts";
 import type { MachineContext } from "../../talos/infrastructure.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { changedManifestsWarning } from "../configuration/changed-manifests.ts";
 import { DiskGate } from "../gate/disk-gate.ts";
 import type { Gate } from "../gate/gate.ts";
@@ -190,8 +192,10 @@ function createFirstBoots(
 ): FirstBoots {
   return new FirstBoots({
     ...{ healthTimeoutSeconds, log, progress },
-    withProbe: (work) =>
-      new ClusterTools(cluster).use(({ talosctl }) => work((node) => probeOwnMachine(node, talosctl))),
+    createProbe: async () => {
+      const { talosctl } = await new LiveCluster(cluster).connect();
+      return (node) => probeOwnMachine(node, talosctl);
+    },
     newVms: deployedStack.newVms,
     vms: new VmControl(proxmox),
     vmOf: (name) => {

@@ -5,7 +5,8 @@ import { observe } from "../../model/observation.ts";
 import { once } from "../../model/once.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import type { Created } from "../health/absence.ts";
 import { pairProblem } from "../health/health.ts";
 import { clusterInState } from "../observed/deployed-nodes.ts";
@@ -64,7 +65,7 @@ export class NodePreviews {
   readonly pairProblem = async (node: string): Promise<string | undefined> => {
     const { cluster } = this.args.options;
     if (controlPlanesOf(clusterInState(this.args.deployed).nodes).length !== 2) return undefined;
-    const ask = () => new ClusterTools(cluster).use(({ talosctl }) => pairProblem(cluster.nodes, node, talosctl));
+    const ask = async () => pairProblem(cluster.nodes, node, (await new LiveCluster(cluster).connect()).talosctl);
     // Report nothing without an answer, because `up` checks the quorum before the reboot anyway.
     const problem = await whileAnswering(() => observe(ask));
     return problem?.isKnown ? problem.value : undefined;

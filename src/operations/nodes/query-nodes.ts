@@ -1,8 +1,10 @@
 import type { Deployed } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
+import { ToolError } from "../../util/run-tool.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { clusterInState, withTalosctl } from "../observed/deployed-nodes.ts";
+import { clusterInState } from "../observed/deployed-nodes.ts";
 
 /** Asks nodes at their addresses in the state, and returns the answers by name. Nodes that give none are left out. */
 export async function askDeployed<T>(
@@ -12,15 +14,19 @@ export async function askDeployed<T>(
   ask: (talosctl: Talosctl, node: NodeAddress) => Promise<T>,
 ): Promise<Map<string, T>> {
   const answers = new Map<string, T>();
-  const nodes = clusterInState(deployed).nodes.filter(({ name }) => names.includes(name));
+  const cluster = { ...clusterInState(deployed), talos };
+  const nodes = cluster.nodes.filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return answers;
-  const work = (talosctl: Talosctl) =>
-    Promise.all(
-      nodes.map(async (node) => {
-        const answer = await observe(() => ask(talosctl, node));
-        if (answer.isKnown) answers.set(node.name, answer.value);
-      }),
-    );
-  await whileAnswering(() => withTalosctl(talos, deployed, work, []));
+  try {
+    const { talosctl } = await new LiveCluster(cluster).connect();
+    const askNode = async (node: NodeAddress) => {
+      const answer = await observe(() => ask(talosctl, node));
+      if (answer.isKnown) answers.set(node.name, answer.value);
+    };
+    await whileAnswering(() => Promise.all(nodes.map(askNode)));
+  } catch (error) {
+    // If a tool is missing, no node answers.
+    if (!(error instanceof ToolError)) throw error;
+  }
   return answers;
 }

@@ -15,14 +15,10 @@ import { failureMessage } from "../../model/reports.ts";
 import { requireTools } from "../../util/required-tools.ts";
 import { stopSignal } from "../../util/run-tool.ts";
 import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../util/wait.ts";
+import { offlineMembers } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import {
-  ClusterTools,
-  Operation,
-  type OperationOptions,
-  offlineMembers,
-  type Tools,
-} from "../clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { summarize, unmetBy } from "../clients/progress.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
@@ -111,21 +107,20 @@ export class Rejoin extends Operation<RejoinOptions> {
       log(`cannot check the nodes of cluster ${cluster.name}: ${messageOf(error)}`, { reason: "postponed" });
       return;
     }
-    await this.tools.use(async (tools) => {
-      const membership = await this.restore(tools, () => true);
-      if (!membership) return;
-      this.seen = membership.nodes;
-      for (const node of membership.nodes.filter(({ name }) => isInstalling(name)))
-        await this.options.volumeCordon.check(node, tools);
-      // A new node can have the name of a removed node, whose disks Longhorn still remembers.
-      await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
-      const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
-      await new Arrival(this.options).afterBootstrap(absent, isInstalling);
-      await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
-      // Try again to mark PVCs on erased disks. The first attempt can have failed at a webhook that needed a restored
-      // node.
-      await catchUpOnErasures(this.options.erasureFolder, { withTools: (work) => work(tools), warn: log });
-    });
+    const tools = await this.live.connect();
+    const membership = await this.restore(tools, () => true);
+    if (!membership) return;
+    this.seen = membership.nodes;
+    for (const node of membership.nodes.filter(({ name }) => isInstalling(name)))
+      await this.options.volumeCordon.check(node, tools);
+    // A new node can have the name of a removed node, whose disks Longhorn still remembers.
+    await renewLonghornDisks(cluster.nodes.map(({ name }) => name).filter(isInstalling), tools, log);
+    const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
+    await new Arrival(this.options).afterBootstrap(absent, isInstalling);
+    await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
+    // Try again to mark PVCs on erased disks. The first attempt can have failed at a webhook that needed a restored
+    // node.
+    await catchUpOnErasures(this.options.erasureFolder, { live: this.live, warn: log });
   }
 
   /**
@@ -138,7 +133,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const isReady = (name: string) => !configurations.has(name) && (change === "configurations" || !machines.has(name));
     const done =
       this.before.get(change) ??
-      this.tools.use(async (tools) => {
+      this.live.connect().then(async (tools) => {
         await this.restore(
           tools,
           ({ name }, { members, nodes }) =>
@@ -155,45 +150,45 @@ export class Rejoin extends Operation<RejoinOptions> {
    * Configures the empty machines of a cluster without etcd, because a snapshot can only be restored on configured
    * ones.
    */
-  prepareRestore(): Promise<void> {
+  async prepareRestore(): Promise<void> {
     const { cluster, created } = this.options;
     // Wait for all control plane nodes, because an interrupted run can have created a VM that still boots.
     const booting = cluster.nodes.filter(({ name, role }) => role === "controlplane" || lostMachine(name, created));
-    return this.tools.use(async (tools) => this.configureLost(await this.findLost(booting, tools), tools));
+    const tools = await this.live.connect();
+    await this.configureLost(await this.findLost(booting, tools), tools);
   }
 
   /** Finds the nodes that {@link run} will restore or report. Empty if no node answers. */
-  preview(): Promise<Absence[]> {
+  async preview(): Promise<Absence[]> {
     const { cluster, created } = this.options;
-    return new ClusterTools(cluster).use(async (tools) => {
-      const seen = await observe(() => readMembership(cluster.nodes, tools));
-      const membership = seen.isKnown ? seen.value : undefined;
-      this.seen = membership?.nodes ?? [];
-      const idle = async (node: GateNode): Promise<Absence[]> =>
-        (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
-      if (!membership) {
-        if (cluster.isNew) return this.refusedAttempts();
-        const lost = await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)]);
-        return Promise.all(lost.flat().map((absence) => withDisk(absence, tools)));
+    const tools = await new LiveCluster(cluster).connect();
+    const seen = await observe(() => readMembership(cluster.nodes, tools));
+    const membership = seen.isKnown ? seen.value : undefined;
+    this.seen = membership?.nodes ?? [];
+    const idle = async (node: GateNode): Promise<Absence[]> =>
+      (await this.idleVm(node, tools, idleSeconds.preview)) ? [{ node, remedy: "boot" }] : [];
+    if (!membership) {
+      if (cluster.isNew) return this.refusedAttempts();
+      const lost = await Promise.all([this.lostControlPlanes(tools), ...cluster.nodes.map(idle)]);
+      return Promise.all(lost.flat().map((absence) => withDisk(absence, tools)));
+    }
+    const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
+      const problem = await observe(() => this.machineProblem(node, tools, { isPreview: true }));
+      if (problem.isKnown && problem.value) return [{ node, remedy: "configure", problem: problem.value }];
+      const remedy = await observe(() => this.remedy(node, membership, tools, noWait));
+      const failed = [problem, remedy].find((each) => !each.isKnown);
+      // Don't warn if the caller has cancelled the preview, because it reports that itself.
+      if (failed && !stopSignal()?.aborted) {
+        const text = `cannot check whether \`up\` must restore ${node.name}: ${failed.reason}`;
+        this.options.log(text, { effects: ["unknown"], nodes: [node.name], reason: "unchecked-nodes" });
       }
-      const absent = possiblyAbsent(cluster.nodes, membership, created).map(async (node): Promise<Absence[]> => {
-        const problem = await observe(() => this.machineProblem(node, tools, { isPreview: true }));
-        if (problem.isKnown && problem.value) return [{ node, remedy: "configure", problem: problem.value }];
-        const remedy = await observe(() => this.remedy(node, membership, tools, noWait));
-        const failed = [problem, remedy].find((each) => !each.isKnown);
-        // Don't warn if the caller has cancelled the preview, because it reports that itself.
-        if (failed && !stopSignal()?.aborted) {
-          const text = `cannot check whether \`up\` must restore ${node.name}: ${failed.reason}`;
-          this.options.log(text, { effects: ["unknown"], nodes: [node.name], reason: "unchecked-nodes" });
-        }
-        const absences =
-          remedy.isKnown && remedy.value ? [await withDisk({ node, remedy: remedy.value }, tools)] : await idle(node);
-        if (absences.length === 0) await this.reportBroken(node, membership, tools);
-        return absences;
-      });
-      const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
-      return [...(await Promise.all(absent)).flat(), ...owing];
+      const absences =
+        remedy.isKnown && remedy.value ? [await withDisk({ node, remedy: remedy.value }, tools)] : await idle(node);
+      if (absences.length === 0) await this.reportBroken(node, membership, tools);
+      return absences;
     });
+    const owing = owingReboot(cluster.nodes, membership.nodes).map((node): Absence => ({ node, remedy: "finish" }));
+    return [...(await Promise.all(absent)).flat(), ...owing];
   }
 
   /** Returns the bare metal of a new cluster whose installation has failed, and must not be repeated. */
@@ -219,7 +214,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, created, healthTimeoutSeconds, log } = this.options;
     const membership = await this.membership(tools);
     if (!membership) return undefined;
-    await catchUpOnErasures(this.options.erasureFolder, { withTools: (work) => work(tools) });
+    await catchUpOnErasures(this.options.erasureFolder, { live: this.live });
     // After a boot, a kubelet on a slow machine registers its node minutes after Talos is running.
     const registration = cluster.isNew ? 0 : Math.max(2 * answerSeconds, healthTimeoutSeconds / 6);
     const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration };
@@ -455,7 +450,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const installations = new Installations({ ...options, beforeInstall }, tools);
     await installations.follow({ node });
     const missing = await installations.wait("waiting for a node", async () => {
-      const reasons = await nodeReasons(node, tools.talosctl, await tools.kubectl()).catch((error: unknown) => [
+      const reasons = await nodeReasons(node, tools.talosctl, tools.kubernetes).catch((error: unknown) => [
         unmetBy(error),
       ]);
       const [text, summary] = [reasons.map(describeUnmet).join("; "), reasons.map(summarize).join("; ")];
@@ -477,7 +472,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     try {
       const erasure = erasureOn(await readDisks(at, tools.talosctl), configuration);
       if (!erasure) return;
-      const access: ErasureAccess = { withTools: (work) => work(tools), warn: log };
+      const access: ErasureAccess = { live: this.live, warn: log };
       await beforeErasure(erasureFolder, node.name, erasure, hasEtcd ? access : undefined);
     } catch (error) {
       log(describeUnmarked(node.name, messageOf(error)));
@@ -511,13 +506,13 @@ export class Rejoin extends Operation<RejoinOptions> {
     await requireWithin(
       healthTimeoutSeconds,
       waitingFor(node, tools.talosctl, progress, async () =>
-        nodeReasons(node, tools.talosctl, await tools.kubectl(), { before, mustReboot: true }),
+        nodeReasons(node, tools.talosctl, tools.kubernetes, { before, mustReboot: true }),
       ),
     );
   }
 
-  private uncordon({ name }: GateNode, { kubectl }: Tools): Promise<void> {
-    return requireWithin(this.options.healthTimeoutSeconds, async () => (await kubectl()).uncordon(name));
+  private uncordon({ name }: GateNode, { kubernetes }: Tools): Promise<void> {
+    return requireWithin(this.options.healthTimeoutSeconds, () => kubernetes.uncordon(name));
   }
 }
 

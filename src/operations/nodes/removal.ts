@@ -10,8 +10,9 @@ import { messageOf } from "../../model/message.ts";
 import { type Observation, observe } from "../../model/observation.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster, type Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { AlarmError } from "../etcd/alarms.ts";
 import { uncordonAfter } from "../gate/drain.ts";
@@ -19,7 +20,6 @@ import { Lock } from "../guards/lock.ts";
 import { volumeLoss } from "../guards/volume-loss.ts";
 import { waitForLeaders } from "../health/leader-election.ts";
 import { findMachine, otherNodeProblem } from "../observed/find-machine.ts";
-import { withStoredAccess } from "../observed/liveness/cluster-access.ts";
 import type { VolumeCopies } from "../observed/storage/volume-types.ts";
 import { MemberRemovals } from "./etcd/leave.ts";
 import { copiesIn, type DataOptions, type ErasedNode, findLoss, lossOf, waitForReplicas } from "./leaving/data.ts";
@@ -65,7 +65,7 @@ export class Removal extends Operation<RemovalOptions> {
     if (this.isPlanned(node.name)) return;
     const done = await this.lock.acquire();
     try {
-      await this.tools.use((tools) => this.remove(node, tools));
+      await this.remove(node, await this.live.connect());
     } catch (error) {
       if (error instanceof NotReplacedError) throw error;
       const reason = messageOf(error);
@@ -152,18 +152,16 @@ export class Removal extends Operation<RemovalOptions> {
   }
 
   /** Resets a machine of a destroyed cluster. With its configuration, it would keep running. */
-  reset(node: NodeAddress): Promise<void> {
-    return this.tools.use((tools) => resetMachine(node, { ...this.options, isDestroyed: true }, tools));
+  async reset(node: NodeAddress): Promise<void> {
+    await resetMachine(node, { ...this.options, isDestroyed: true }, await this.live.connect());
   }
 
   /** Like {@link reset}, for a node that the state does not have. Leaves all other machines alone. */
-  resetIfRunning(node: GateNode): Promise<void> {
-    return this.tools.use(async (tools) => {
-      const found = await findMachine(node, tools);
-      if (!found || found.status.stage === "maintenance") return;
-      if (!(await otherNodeProblem(found.at, tools).catch(messageOf)))
-        await resetMachine(found.at, this.options, tools);
-    });
+  async resetIfRunning(node: GateNode): Promise<void> {
+    const tools = await this.live.connect();
+    const found = await findMachine(node, tools);
+    if (!found || found.status.stage === "maintenance") return;
+    if (!(await otherNodeProblem(found.at, tools).catch(messageOf))) await resetMachine(found.at, this.options, tools);
   }
 
   /** @throws Error if the node cannot lose its disks. Changes nothing. */
@@ -178,9 +176,7 @@ export class Removal extends Operation<RemovalOptions> {
     const { cluster, leaving, joining = [] } = this.options;
     if (this.isPlanned(name)) return allowed;
     // Use the stored credentials, because all planned control plane nodes can be new.
-    this.previewed ??= observe(() =>
-      new ClusterTools(cluster).use((tools) => copiesIn(this.options, withStoredAccess(tools, cluster))),
-    );
+    this.previewed ??= observe(() => copiesIn(this.options, new LiveCluster(cluster).orStored()));
     const seen = await this.previewed;
     this.previewed = undefined;
     const loss = lossOf({ node: name }, seen, this.options);

@@ -8,7 +8,7 @@ import type { PlannedChange } from "../../model/effects.ts";
 import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import { nodeNameIn } from "../configuration/host-name.ts";
 import type { Gate } from "../gate/gate.ts";
@@ -28,7 +28,7 @@ interface RenamingOptions extends OperationOptions {
 export class Renaming extends Operation<RenamingOptions> {
   /** Returns the effect for a preview; undefined if no running machine gets another name. */
   async describe(): Promise<PlannedChange | undefined> {
-    const found = await this.tools.use((tools) => this.inspect(tools, { isPreview: true })).catch(messageOf);
+    const found = await this.inspect({ isPreview: true }).catch(messageOf);
     const what = `name ${this.options.former} -> ${this.options.node.name}`;
     // A failed check isn't a refusal, because previews often run without access to the nodes.
     if (typeof found === "string") return { what, impact: "reboot", detail: `; not checked, because ${found}` };
@@ -48,7 +48,7 @@ export class Renaming extends Operation<RenamingOptions> {
 
   async run(): Promise<void> {
     const { node, former, gate, progress } = this.options;
-    const found = await this.tools.use((tools) => this.inspect(tools));
+    const found = await this.inspect();
     if (!found) return;
     if (found.problem) throw new Error(this.notRenamed(found.problem));
     await gate.restart(
@@ -60,11 +60,9 @@ export class Renaming extends Operation<RenamingOptions> {
   }
 
   /** Returns undefined if the machine already has its name, or if an empty one takes the place of the former node. */
-  private async inspect(
-    tools: Tools,
-    { isPreview = false } = {},
-  ): Promise<{ next: string; problem?: string } | undefined> {
+  private async inspect({ isPreview = false } = {}): Promise<{ next: string; problem?: string } | undefined> {
     const { node, former, cluster, removal } = this.options;
+    const tools = await this.live.connect();
     const { talosctl } = tools;
     const stage = await observe(() => talosctl.stage(node));
     if (stage.isKnown ? stage.value === "maintenance" : node.maintenanceAddress) {

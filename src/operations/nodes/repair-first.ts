@@ -9,7 +9,8 @@ import { observe } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation } from "../clients/operation.ts";
 import { changesBootSettings } from "../configuration/boot-settings.ts";
 import { configurationProblem } from "../configuration/configuration-problem.ts";
 import { changedUplinkKeys } from "../configuration/uplink-settings.ts";
@@ -42,12 +43,13 @@ export class RepairFirst extends Operation<RepairOptions> {
     const { cluster } = this.options;
     // Keep the usual order if the endpoint changes, because it must reach the control plane nodes first.
     if (cluster.isNew || cluster.hasNewEndpoint) return Promise.resolve();
-    this.started ??= this.tools.use((tools) => this.repairAll(first, tools));
+    this.started ??= this.repairAll(first);
     return this.started;
   }
 
-  private async repairAll(first: string, tools: Tools): Promise<void> {
+  private async repairAll(first: string): Promise<void> {
     const { cluster, requireReady } = this.options;
+    const tools = await this.live.connect();
     const broken = await observe(() => findBroken(cluster.nodes, tools));
     // If Kubernetes does not answer, check all nodes, because any of them can be waiting for time synchronization.
     const candidates = broken.isKnown ? broken.value : cluster.nodes;
@@ -103,7 +105,7 @@ export class RepairFirst extends Operation<RepairOptions> {
     this.options.log(`${node.name} is not healthy: it gets its new configuration before the other nodes`);
     await changes.before(node.name, node.address);
     await this.undoIfFailed(repair, tools, async () => {
-      await apply(node, next, "auto", tools);
+      await tools.talosctl.applyConfiguration(node, next, ["--mode", "auto"]);
       await changes.after(node.name);
     });
   }
@@ -117,7 +119,8 @@ export class RepairFirst extends Operation<RepairOptions> {
       await work();
     } catch (error) {
       const atBoot = "is undone when its machine restarts";
-      const undo = async (mode: string) => (await observe(() => apply(node, running, mode, tools))).isKnown;
+      const undo = async (mode: string) =>
+        (await observe(() => tools.talosctl.applyConfiguration(node, running, ["--mode", mode]))).isKnown;
       let state = "could not be undone";
       if (await undo("no-reboot"))
         state = changesBootSettings(next, running, this.options.cluster.talos) ? atBoot : "was undone";
@@ -127,9 +130,4 @@ export class RepairFirst extends Operation<RepairOptions> {
       });
     }
   }
-}
-
-async function apply(node: GateNode, configuration: string, mode: string, { talosctl, write }: Tools): Promise<void> {
-  const file = await write(`${node.name}-repair.yaml`, configuration);
-  await talosctl.call(node, ["apply-config", "--mode", mode, "--file", file]);
 }

@@ -10,9 +10,9 @@ import { ApartRule, haHost, keptApart } from "../../proxmox/ha/anti-affinity.ts"
 import { VmControl } from "../../proxmox/vms/vm-control.ts";
 import type { MachineContext } from "../../talos/infrastructure.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
-import type { OperationOptions } from "../clients/cluster-tools.ts";
-import { ClusterTools } from "../clients/cluster-tools.ts";
 import { outdatedTaint } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../conditions/old-marks.ts";
 import type { Gate } from "../gate/gate.ts";
 import { describePending, findPendingVms, restartVm } from "../gate/pending-vms.ts";
@@ -290,7 +290,7 @@ export class RolloutEnd {
     } else {
       await this.args.repairs.requireUpdate();
       await this.args.lock.hold();
-      await new ClusterTools(cluster).use(requireUntainted);
+      await requireUntainted(await new LiveCluster(cluster).connect());
     }
     return names;
   }

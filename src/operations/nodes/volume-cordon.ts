@@ -5,9 +5,10 @@
 
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { observe } from "../../model/observation.ts";
-import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
-import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
-import { quickKubectl } from "../clients/query-cluster.ts";
+import { nodeOf } from "../clients/cluster-description.ts";
+import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster, quick, type Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { volumeCausesOf } from "../observed/platform/volume-causes.ts";
 
 export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "machineConfiguration" | "log">> {
@@ -18,13 +19,13 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
    * Cordons a node that has just joined or was reinstalled, if its user volumes are not ready. Checks each node once in
    * a run, and leaves a node alone that is already cordoned.
    */
-  async check({ name, cordoned }: KubernetesNode, { talosctl, kubectl }: Tools): Promise<void> {
+  async check({ name, cordoned }: KubernetesNode, { talosctl, kubernetes }: Tools): Promise<void> {
     const { cluster, machineConfiguration } = this.options;
     // A new cluster needs no cordon: it has no pods, and its add-ons wait for their volumes.
     if (cluster.isNew || cordoned || this.checked.has(name)) return;
     const hasVolumes = /kind: "?(User|Existing)VolumeConfig/.test(await machineConfiguration(name));
     if (hasVolumes && (await volumeCausesOf(nodeOf(cluster, name), talosctl)).length > 0) {
-      await (await kubectl()).markAwaitedVolumes(name);
+      await kubernetes.markAwaitedVolumes(name);
       this.cordoned.add(name);
     }
     this.checked.add(name);
@@ -37,9 +38,8 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
       ({ name }) => this.cordoned.has(name) || seen.some((each) => each.name === name && each.awaitsVolumes),
     );
     if (nodes.length === 0) return [];
-    const causes = await this.tools.use(({ talosctl }) =>
-      Promise.all(nodes.map((node) => volumeCausesOf(node, talosctl))),
-    );
+    const { talosctl } = await this.live.connect();
+    const causes = await Promise.all(nodes.map((node) => volumeCausesOf(node, talosctl)));
     return nodes.flatMap(({ name }, index) => {
       if (causes[index]?.length === 0) return name;
       log(`${name} stays cordoned until its user volumes are ready: see docs/volumes.md#a-user-volume-has-failed`);
@@ -48,7 +48,7 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
   }
 
   release(node: string): Promise<void> {
-    return this.tools.use(async ({ kubectl }) => (await kubectl()).unmarkAwaitedVolumes(node));
+    return this.live.kubernetes.unmarkAwaitedVolumes(node);
   }
 }
 
@@ -57,6 +57,6 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
  * @param kubeconfig path of the file
  */
 export async function hasVolumeCordon(kubeconfig: KubeconfigPath): Promise<boolean> {
-  const nodes = await observe(() => new KubernetesNodes(quickKubectl(kubeconfig)).nodes());
+  const nodes = await observe(() => LiveCluster.atFile(kubeconfig, quick).kubernetes.nodes());
   return !nodes.isKnown || nodes.value.some(({ awaitsVolumes }) => awaitsVolumes);
 }

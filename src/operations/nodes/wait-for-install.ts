@@ -3,7 +3,7 @@ import { RunError } from "@pulumi/pulumi";
 import { bestEffort } from "../../model/observation.ts";
 import { etcdState } from "../clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import type { Created } from "../health/absence.ts";
 import { findMachine } from "../observed/find-machine.ts";
 import { canBeReused, reinstall } from "../upgrade/reinstall.ts";
@@ -24,39 +24,38 @@ export class Arrival extends Operation<ArrivalOptions> {
   private isEmpty = false;
 
   /** @throws Error if a control plane is not ready for the bootstrap in time */
-  beforeBootstrap(): Promise<void> {
+  async beforeBootstrap(): Promise<void> {
     const { cluster, created } = this.options;
-    return this.tools.use(async (tools) => {
-      const installations = new Installations(this.options, tools);
-      // Until there is a cluster, a worker with a configuration has no certificate for its API, and cannot be followed.
-      const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
-      // Skip workers with a `maintenanceAddress`. Pulumi can be about to send a changed configuration to that address,
-      // which the machine would leave if it were configured here.
-      const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
-      // This only saves time: `afterBootstrap` follows these workers again, and reports their failures.
-      await Promise.all(staying.map((node) => bestEffort(installations.follow({ node }))));
-      const controlPlanes = controlPlanesOf(cluster.nodes);
-      await Promise.all(controlPlanes.map((node) => this.options.firstBoots?.requireIfCreated(node)));
-      const unready = async (): Promise<Awaited[]> => {
-        const states = await Promise.all(controlPlanes.map((node) => etcdState(tools.talosctl, node)));
-        // If an interrupted run has already bootstrapped etcd, silent nodes are only awaited while they install Talos.
-        const exists = states.some(({ state }) => state === "has-cluster");
-        this.isEmpty = states.every(({ state }) => state === "empty");
-        return states.flatMap(({ node, state, reason }): Awaited[] =>
-          state === "not-ready" ? [exists ? { node } : { node, reason }] : [],
-        );
-      };
-      const requireReady = async (): Promise<void> => {
-        const missing = await installations.wait(
-          "waiting for Talos",
-          unready,
-          `${controlPlanes.length} control plane nodes`,
-        );
-        if (missing.length > 0) throw new Error(notAvailable(cluster.name, missing));
-      };
-      await requireReady();
-      if (this.isEmpty && (await reinstall(controlPlanes, this.options, tools))) await requireReady();
-    });
+    const tools = await this.live.connect();
+    const installations = new Installations(this.options, tools);
+    // Until there is a cluster, a worker with a configuration has no certificate for its API, and cannot be followed.
+    const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
+    // Skip workers with a `maintenanceAddress`. Pulumi can be about to send a changed configuration to that address,
+    // which the machine would leave if it were configured here.
+    const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
+    // This only saves time: `afterBootstrap` follows these workers again, and reports their failures.
+    await Promise.all(staying.map((node) => bestEffort(installations.follow({ node }))));
+    const controlPlanes = controlPlanesOf(cluster.nodes);
+    await Promise.all(controlPlanes.map((node) => this.options.firstBoots?.requireIfCreated(node)));
+    const unready = async (): Promise<Awaited[]> => {
+      const states = await Promise.all(controlPlanes.map((node) => etcdState(tools.talosctl, node)));
+      // If an interrupted run has already bootstrapped etcd, silent nodes are only awaited while they install Talos.
+      const exists = states.some(({ state }) => state === "has-cluster");
+      this.isEmpty = states.every(({ state }) => state === "empty");
+      return states.flatMap(({ node, state, reason }): Awaited[] =>
+        state === "not-ready" ? [exists ? { node } : { node, reason }] : [],
+      );
+    };
+    const requireReady = async (): Promise<void> => {
+      const missing = await installations.wait(
+        "waiting for Talos",
+        unready,
+        `${controlPlanes.length} control plane nodes`,
+      );
+      if (missing.length > 0) throw new Error(notAvailable(cluster.name, missing));
+    };
+    await requireReady();
+    if (this.isEmpty && (await reinstall(controlPlanes, this.options, tools))) await requireReady();
   }
 
   /**
@@ -65,8 +64,7 @@ export class Arrival extends Operation<ArrivalOptions> {
    */
   async reinstallWorkers(isNew: (node: string) => boolean): Promise<void> {
     const workers = this.options.cluster.nodes.filter(({ name, role }) => role === "worker" && isNew(name));
-    if (this.isEmpty && workers.some(canBeReused))
-      await this.tools.use((tools) => reinstall(workers, this.options, tools));
+    if (this.isEmpty && workers.some(canBeReused)) await reinstall(workers, this.options, await this.live.connect());
   }
 
   /**
@@ -78,36 +76,35 @@ export class Arrival extends Operation<ArrivalOptions> {
   async afterBootstrap(absent: GateNode[], isNew: (node: string) => boolean): Promise<void> {
     const { cluster, created, beforeRepair, log } = this.options;
     if (absent.length === 0) return;
-    await this.tools.use(async (tools) => {
-      const earlier = absent.filter(({ name }) => !created.configurations.has(name));
-      const found = await Promise.all(earlier.map((node) => findMachine(node, tools)));
-      const stageOf = (node: GateNode) => found[earlier.indexOf(node)]?.status.stage;
-      // In an existing cluster, only wait for machines that are on their way. A silent machine can be off, and a
-      // running machine has left the cluster.
-      const unfinished = earlier.filter((node) => cluster.isNew || (stageOf(node) ?? "running") !== "running");
-      for (const { name, address } of earlier.filter((node) => !unfinished.includes(node) && !stageOf(node))) {
-        log(`${name} has not joined cluster ${cluster.name}, and does not answer at ${address}: check its console`);
-      }
-      if (unfinished.length > 0) await beforeRepair(unfinished.map(({ name }) => name));
-      const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished];
-      if (awaited.length === 0) return;
-      const unjoined = async (): Promise<Awaited[]> => {
-        const seen = await (await tools.kubectl()).nodes();
-        // Check each node's volumes as soon as it has joined, because it becomes ready for pods before the others
-        // arrive.
-        for (const node of seen.filter(({ name }) => awaited.some((each) => each.name === name)))
-          await this.options.volumeCordon?.check(node, tools);
-        // Only Kubernetes shows that a node has joined. Talos reports `running` before the kubelet has a certificate.
-        const unknown = awaited.filter(({ name }) => !seen.some((node) => node.name === name));
-        return unknown.map((node) => ({ node, reason: "it has not joined yet" }));
-      };
-      const installations = new Installations(this.options, tools);
-      const missing = await installations.wait("waiting for new nodes", unjoined, `${awaited.length} nodes`);
-      if (missing.length === 0) return;
-      throw new RunError(
-        `not all nodes have joined cluster ${cluster.name}:\n${missing.map((line) => `  ${line}`).join("\n")}\n` +
-          "fix the cause, then run `up` again",
-      );
-    });
+    const tools = await this.live.connect();
+    const earlier = absent.filter(({ name }) => !created.configurations.has(name));
+    const found = await Promise.all(earlier.map((node) => findMachine(node, tools)));
+    const stageOf = (node: GateNode) => found[earlier.indexOf(node)]?.status.stage;
+    // In an existing cluster, only wait for machines that are on their way. A silent machine can be off, and a
+    // running machine has left the cluster.
+    const unfinished = earlier.filter((node) => cluster.isNew || (stageOf(node) ?? "running") !== "running");
+    for (const { name, address } of earlier.filter((node) => !unfinished.includes(node) && !stageOf(node))) {
+      log(`${name} has not joined cluster ${cluster.name}, and does not answer at ${address}: check its console`);
+    }
+    if (unfinished.length > 0) await beforeRepair(unfinished.map(({ name }) => name));
+    const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished];
+    if (awaited.length === 0) return;
+    const unjoined = async (): Promise<Awaited[]> => {
+      const seen = await tools.kubernetes.nodes();
+      // Check each node's volumes as soon as it has joined, because it becomes ready for pods before the others
+      // arrive.
+      for (const node of seen.filter(({ name }) => awaited.some((each) => each.name === name)))
+        await this.options.volumeCordon?.check(node, tools);
+      // Only Kubernetes shows that a node has joined. Talos reports `running` before the kubelet has a certificate.
+      const unknown = awaited.filter(({ name }) => !seen.some((node) => node.name === name));
+      return unknown.map((node) => ({ node, reason: "it has not joined yet" }));
+    };
+    const installations = new Installations(this.options, tools);
+    const missing = await installations.wait("waiting for new nodes", unjoined, `${awaited.length} nodes`);
+    if (missing.length === 0) return;
+    throw new RunError(
+      `not all nodes have joined cluster ${cluster.name}:\n${missing.map((line) => `  ${line}`).join("\n")}\n` +
+        "fix the cause, then run `up` again",
+    );
   }
 }

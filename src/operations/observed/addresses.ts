@@ -1,7 +1,7 @@
 import { observe } from "../../model/observation.ts";
 import { splitOffline } from "../../model/offline.ts";
-import type { RunningCluster } from "../clients/cluster-tools.ts";
-import { ClusterTools } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { displacedTo } from "./find-machine.ts";
 import type { StoredCluster } from "./stored-state.ts";
 
@@ -34,8 +34,8 @@ export async function findDisplaced(
   const found = cluster.nodes.map(async (node): Promise<[string, string][]> => {
     const maintenanceAddress = maintenanceAddressOf(node.name) ?? node.address;
     if (maintenanceAddress === node.address) return [];
-    const seen = await observe(() =>
-      new ClusterTools(cluster).use((tools) => displacedTo({ ...node, maintenanceAddress }, tools)),
+    const seen = await observe(async () =>
+      displacedTo({ ...node, maintenanceAddress }, await new LiveCluster(cluster).connect()),
     );
     // Without an answer, the node keeps its own address, where the caller's next request shows whether it runs.
     return seen.isKnown && seen.value ? [[node.name, seen.value]] : [];
@@ -49,6 +49,7 @@ export async function runsAt(
   talos: string,
   talosconfig: () => string | Promise<string>,
 ): Promise<boolean> {
-  const tools = new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig() });
-  return (await observe(() => tools.use(({ talosctl }) => talosctl.machineStatus({ name: address, address })))).isKnown;
+  const live = new LiveCluster({ name: "", talos, nodes: [], talosconfig: async () => talosconfig() });
+  const ask = async () => (await live.connect()).talosctl.machineStatus({ name: address, address });
+  return (await observe(ask)).isKnown;
 }

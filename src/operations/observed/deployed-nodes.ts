@@ -5,17 +5,17 @@ import type { Deployed, NodePlan, Versions } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { splitOffline } from "../../model/offline.ts";
-import { ToolError } from "../../util/run-tool.ts";
 import { waitUntil } from "../../util/wait.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { failedWith } from "../clients/errors.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
+import { failedWith, ignoreToolError } from "../clients/errors.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { storedNodes } from "./stored-state.ts";
 
 /** Time for a VM of an interrupted `up` to boot. */
 const bootSeconds = 120;
 
-const healthTimeoutMs = 15_000;
+const healthSeconds = 15;
 
 /** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
 export function clusterInState(deployed: MaybeObserved, name = ""): RunningCluster {
@@ -34,29 +34,6 @@ export function clusterInState(deployed: MaybeObserved, name = ""): RunningClust
 }
 
 /**
- * Runs `work` with the credentials in the state.
- * @param otherwise result if talosctl fails or is missing. @default throws
- */
-export function withTalosctl<T>(
-  talos: string,
-  { talosconfig }: Deployed,
-  work: (talosctl: Talosctl) => Promise<T>,
-  otherwise?: T,
-): Promise<T> {
-  const cluster = {
-    name: "",
-    talos,
-    nodes: [],
-    talosconfig: async () => requireCredential(talosconfig?.(), "talosconfig"),
-  };
-  const result = new ClusterTools(cluster).use(({ talosctl }) => work(talosctl));
-  return result.catch((error: unknown) => {
-    if (otherwise !== undefined && error instanceof ToolError) return otherwise;
-    throw error;
-  });
-}
-
-/**
  * Finds VMs that do not belong to this cluster. Its own VMs have no configuration, because an `up` was interrupted, or
  * accept the credentials in the state. A preview, which can have no access to them, asks once and only judges those
  * that answer.
@@ -64,11 +41,11 @@ export function withTalosctl<T>(
  * @returns null in a preview without talosctl
  */
 export function classifyNodes(talos: string, deployed: Deployed, nodes: NodePlan[], start?: () => Promise<unknown>) {
-  const work = async (talosctl: Talosctl) => {
+  const classified = new LiveCluster({ ...clusterInState(deployed), talos }).connect().then(async ({ talosctl }) => {
     await start?.();
     return classify(nodes, talosctl, start === undefined);
-  };
-  return withTalosctl(talos, deployed, work, start ? undefined : null);
+  });
+  return start ? classified : classified.catch(ignoreToolError);
 }
 
 async function classify(nodes: NodePlan[], talosctl: Talosctl, isPreview: boolean) {
@@ -97,8 +74,7 @@ export async function healthProblem(
   atLeast: Partial<Versions> = {},
 ): Promise<string | undefined> {
   try {
-    const tools = new ClusterTools(clusterInState(deployed, name), AbortSignal.timeout(healthTimeoutMs));
-    const all = await tools.use(async ({ kubectl }) => (await kubectl()).nodes());
+    const all = await new LiveCluster(clusterInState(deployed, name), { seconds: healthSeconds }).kubernetes.nodes();
     const nodes = all.filter((node) => !deployed.nodes.get(node.name)?.isOffline);
     const unready = nodes.filter((node) => !node.ready).map((node) => node.name);
     if (unready.length > 0) return `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;

@@ -4,9 +4,8 @@
  * internal/app/machined/pkg/system/services/machined.go. A container has no SMBIOS tables and no PCI devices.
  */
 import { talosHas } from "../../config/talos-versions.ts";
-import { noContexts } from "../../model/credentials.ts";
-import { withPrivateFolder } from "../../util/private-folder.ts";
-import { MaintenanceTalosctl } from "../clients/maintenance-talosctl.ts";
+import { missingCredential } from "../../model/credentials.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { TalosSpecs, TalosType } from "../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { type InstalledImage, imageOf } from "../observed/running-image.ts";
@@ -45,14 +44,10 @@ export interface EmptyMachine {
  * @param client version of Talos whose `talosctl` is preferred
  * @throws ToolError if no machine in maintenance mode answers
  */
-export function readEmptyMachine(address: string, client: string): Promise<EmptyMachine> {
-  return withPrivateFolder(async ({ write }) =>
-    read({ name: "the machine", address }, new MaintenanceTalosctl(client, await write("talosconfig", noContexts))),
-  );
-}
-
-async function read(at: NodeAddress, talosctl: Talosctl): Promise<EmptyMachine> {
-  const { address } = at;
+export async function readEmptyMachine(address: string, client: string): Promise<EmptyMachine> {
+  const talosconfig = async () => missingCredential("talosconfig");
+  const talosctl = await new LiveCluster({ name: "", talos: client, nodes: [], talosconfig }).talosctl();
+  const at = { name: "the machine", address };
   const specs = async <Type extends TalosType>(type: Type) =>
     (await talosctl.listFromAny(at, type)).map(({ metadata, spec }) => Object.assign({}, spec, { id: metadata.id }));
   const { stage } = await talosctl.maintenanceStatus(at);

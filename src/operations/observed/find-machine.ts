@@ -8,11 +8,11 @@ import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { observe } from "../../model/observation.ts";
 import { newHardwareHint } from "../../talos/config/disk-key.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
 import { unfitProblem } from "./hardware-requirements.ts";
-import { withStoredAccess } from "./liveness/cluster-access.ts";
 import { lifeOf, signsOfLife } from "./liveness/liveness.ts";
 import { answerOf, isFaulty } from "./liveness/talos-probe.ts";
 
@@ -93,10 +93,11 @@ export async function otherNodeProblem(at: NodeAddress, { talosctl }: Asking): P
 export async function oldMachineProblem(
   node: NodeAddress,
   cluster: RunningCluster,
-  tools: Tools,
+  { talosctl, orStored }: Tools,
   isPreview = false,
 ): Promise<string | undefined> {
-  const signs = signsOfLife(await lifeOf([node], cluster, withStoredAccess(tools, cluster), isPreview));
+  const { kubectl } = orStored();
+  const signs = signsOfLife(await lifeOf([node], cluster, { talosctl, kubectl }, isPreview));
   return (
     signs &&
     `the old machine can still be running: ${signs}; restore access to it, or back up its volumes and power it off`

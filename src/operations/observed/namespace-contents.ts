@@ -1,8 +1,10 @@
 /** Reads what Kubernetes would delete with a namespace. */
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { explained } from "../../model/message.ts";
 import { ToolError } from "../../util/run-tool.ts";
-import { type Kubectl, listObjects, withKubectl } from "../clients/kubectl.ts";
+import { type Kubectl, listObjects } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { type LiveObject, readInventory } from "./owner-inventory.ts";
 
 /** Types that only describe other objects. */
@@ -21,7 +23,7 @@ export interface NamespaceContents {
 /** @throws Error if a request fails */
 export function readNamespace(kubeconfig: KubeconfigText, namespace: string): Promise<NamespaceContents> {
   const purpose = `cannot check what the namespace ${namespace} contains`;
-  return withKubectl(kubeconfig, purpose, (kubectl) => namespaceContents(kubectl, namespace));
+  return explained(purpose, namespaceContents(LiveCluster.at(kubeconfig).kubectl, namespace));
 }
 
 export async function namespaceContents(kubectl: Kubectl, namespace: string): Promise<NamespaceContents> {

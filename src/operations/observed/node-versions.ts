@@ -1,12 +1,13 @@
 import type { Versions } from "../../model/facts.ts";
 import { optionalDetail } from "../../model/observation.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
-import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 
 /** Time for all answers of Talos. */
-const answerMs = 10_000;
+const answerSeconds = 10;
 
 /**
  * Returns the known versions that the nodes run, by name. Kubernetes keeps the last report of a kubelet that has
@@ -22,11 +23,11 @@ export async function readNodeVersions(
   for (const { name, versions, silence } of reports ?? []) if (versions && !silence) found.set(name, versions);
   const others = cluster.nodes.filter(({ name }) => !found.has(name));
   if (others.length === 0) return found;
-  const ask = async (node: NodeAddress, talosctl: Talosctl): Promise<void> => {
-    const talos = await optionalDetail(talosctl.version(node));
+  const tools = await optionalDetail(new LiveCluster(cluster, { seconds: answerSeconds }).connect());
+  const ask = async (node: NodeAddress): Promise<void> => {
+    const talos = tools && (await optionalDetail(tools.talosctl.version(node)));
     if (talos) found.set(node.name, { talos });
   };
-  const tools = new ClusterTools(cluster, AbortSignal.timeout(answerMs));
-  await optionalDetail(tools.use(({ talosctl }) => Promise.all(others.map((node) => ask(node, talosctl)))));
+  await Promise.all(others.map(ask));
   return found;
 }

@@ -18,7 +18,7 @@ import {
   type VmClaim,
   type VmOwnership,
 } from "../../proxmox/vms/vm-ownership.ts";
-import { ClusterTools } from "../clients/cluster-tools.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { clusterInState } from "./deployed-nodes.ts";
 
 export interface OwnedVm<Claim extends VmClaim = VmClaim> {
@@ -45,7 +45,7 @@ interface OwnershipSources {
 }
 
 /** Time limit for one batch of nodes. It is short, because previews often run without access to the nodes. */
-const answerMs = 4_000;
+const answerSeconds = 4;
 const parallelNodes = 8;
 
 export async function observeOwnership<Claim extends VmClaim>(
@@ -90,19 +90,13 @@ function needsAnswer({ claim, ownership }: OwnedVm, writesRecords: boolean): boo
  */
 async function reportedUuids(claims: VmClaim[], cluster: OwnershipSources["cluster"]): Promise<Map<VmClaim, string>> {
   const found = new Map<VmClaim, string>();
-  const running = await observe(async () => clusterInState(await cluster()));
-  if (!running.isKnown) return found;
-  const tools = new ClusterTools(
-    running.value,
-    AbortSignal.timeout(answerMs * Math.ceil(claims.length / parallelNodes)),
-  );
-  await observe(() =>
-    tools.use(({ talosctl }) =>
-      mapConcurrently(claims, parallelNodes, async (claim) => {
-        const uuid = await observe(() => talosctl.systemUuid({ name: claim.name, address: claim.address ?? "" }));
-        if (uuid.isKnown && uuid.value) found.set(claim, uuid.value);
-      }),
-    ),
-  );
+  const seconds = answerSeconds * Math.ceil(claims.length / parallelNodes);
+  const tools = await observe(async () => new LiveCluster(clusterInState(await cluster()), { seconds }).connect());
+  if (!tools.isKnown) return found;
+  const { talosctl } = tools.value;
+  await mapConcurrently(claims, parallelNodes, async (claim) => {
+    const uuid = await observe(() => talosctl.systemUuid({ name: claim.name, address: claim.address ?? "" }));
+    if (uuid.isKnown && uuid.value) found.set(claim, uuid.value);
+  });
   return found;
 }

@@ -7,11 +7,13 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { explained } from "../../model/message.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { engineTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { decodeRecord, type HelmRecord, readRecords } from "../clients/helm-storage.ts";
-import { type Kubectl, withKubectl } from "../clients/kubectl.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { idOfObject, type ObjectIdentity } from "./gitops-objects.ts";
 
 export interface LiveObject extends KubernetesObject {
@@ -75,15 +77,12 @@ export type InventoryReader = (request: InventoryRequest) => Promise<Inventory>;
 
 /** Reads with a kubeconfig that a control plane issues. */
 export function inventoryOf(cluster: RunningCluster, timeoutSeconds: number): InventoryReader {
-  return (request) =>
-    new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(async ({ kubectl }) =>
-      readInventory((await kubectl()).kubectl, request),
-    );
+  return (request) => readInventory(new LiveCluster(cluster, { seconds: timeoutSeconds }).kubectl, request);
 }
 
 /** Returns {@link readInventory} for the cluster of a kubeconfig. @param failure begins the message of an error */
 export function inventoryWith(kubeconfig: KubeconfigText, failure: string): InventoryReader {
-  return (request) => withKubectl(kubeconfig, failure, (kubectl) => readInventory(kubectl, request));
+  return (request) => explained(failure, readInventory(LiveCluster.at(kubeconfig).kubectl, request));
 }
 
 /** Reads the requested objects with their field managers, which show who owns them. @throws Error if a request fails */

@@ -5,9 +5,10 @@ import type { Deployed, Versions } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import type { RunningRelease } from "../../model/observed.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
-import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
-import type { Talosctl } from "../clients/talosctl.ts";
-import { clusterInState, withTalosctl } from "./deployed-nodes.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
+import { ignoreToolError } from "../clients/errors.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { clusterInState } from "./deployed-nodes.ts";
 import { imageDifference, storedSystem } from "./running-differences.ts";
 import { observeEach, type RunningSystem, readRunning, readRunningImage } from "./running-system.ts";
 
@@ -21,12 +22,13 @@ export async function runningSystems(
   talos: string,
   isOptional: boolean,
 ): Promise<Map<string, RunningSystem>> {
-  const { nodes } = clusterInState(deployed);
+  const cluster = { ...clusterInState(deployed), talos };
   const systems = new Map<string, RunningSystem>();
-  const read = async (talosctl: Talosctl) =>
-    observeEach(nodes, async (node) => systems.set(node.name, await readRunning(node, talosctl)));
-  if (nodes.length > 0)
-    await whileAnswering(() => withTalosctl(talos, deployed, read, isOptional ? new Map() : undefined));
+  const read = async () => {
+    const { talosctl } = await new LiveCluster(cluster).connect();
+    await observeEach(cluster.nodes, async (node) => systems.set(node.name, await readRunning(node, talosctl)));
+  };
+  if (cluster.nodes.length > 0) await whileAnswering(() => (isOptional ? read().catch(ignoreToolError) : read()));
   return systems;
 }
 
@@ -38,8 +40,11 @@ export async function otherImages(
 ): Promise<string[]> {
   const nodes = cluster.nodes.filter(({ name }) => storedSystem(deployed, name));
   if (nodes.length === 0) return [];
-  const ask = ({ talosctl }: Tools) => observeEach(nodes, (node) => readRunningImage(node, talosctl));
-  const answers = await whileAnswering(() => observe(() => new ClusterTools(cluster).use(ask)));
+  const ask = async () => {
+    const { talosctl } = await new LiveCluster(cluster).connect();
+    return observeEach(nodes, (node) => readRunningImage(node, talosctl));
+  };
+  const answers = await whileAnswering(() => observe(ask));
   if (!answers?.isKnown) return [`the extensions of the nodes are unknown: ${answers?.reason ?? "no node answers"}`];
   return [...answers.value].flatMap(([name, answer]) => {
     if (!answer.isKnown) return `the extensions of ${name} are unknown: ${answer.reason}`;

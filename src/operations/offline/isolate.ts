@@ -14,16 +14,12 @@
 
 import { observe } from "../../model/observation.ts";
 import { tryUntil } from "../../util/wait.ts";
-import {
-  ClusterTools,
-  Operation,
-  type OperationOptions,
-  type RunningCluster,
-  type Tools,
-} from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import type { PodObject } from "../clients/objects.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { lifeOf } from "../observed/liveness/liveness.ts";
 
 const systemLabel = "kubernetes.io/os";
@@ -48,21 +44,22 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
   async run(beforeChange?: () => Promise<void>): Promise<void> {
     const { cluster } = this.options;
     if (!cluster.offline || cluster.isNew) return;
-    this.due ??= this.tools.use(async (tools) => dueNodes(cluster, await settledNodes(cluster, tools)));
+    this.due ??= settledNodes(this.live).then((seen) => dueNodes(cluster, seen));
     const due = await observe(async () => this.due);
     // Don't cache a failure, so that the next call asks again.
     if (!due.isKnown) this.due = undefined;
     const nodes = (due.isKnown && due.value) || [];
     if (nodes.length === 0) return;
     await beforeChange?.();
-    this.done ??= this.tools.use(async ({ kubectl }) => {
-      const api = await kubectl();
-      for (const node of nodes) {
-        await api.markOffline(node);
-        if (node.silence) await this.hide(node.name, api.kubectl);
-      }
-    });
+    this.done ??= this.isolate(nodes);
     return this.done;
+  }
+
+  private async isolate(nodes: KubernetesNode[]): Promise<void> {
+    for (const node of nodes) {
+      await this.live.kubernetes.markOffline(node);
+      if (node.silence) await this.hide(node.name, this.live.kubectl);
+    }
   }
 
   /**
@@ -110,18 +107,19 @@ async function deleteBoundPods(node: string, kubectl: Kubectl): Promise<string[]
  * @throws Error if Kubernetes is down
  */
 export async function reportingNodes(cluster: RunningCluster, isPreview: boolean): Promise<string[]> {
-  const seen = await new ClusterTools(cluster).use((tools) => settledNodes(cluster, tools, isPreview));
+  const seen = await settledNodes(new LiveCluster(cluster), isPreview);
   return reportingIn(cluster, seen).map(({ name }) => name);
 }
 
 /** Reads the nodes once Kubernetes has noticed offline machines that have just failed. A preview does not wait. */
-async function settledNodes(cluster: RunningCluster, tools: Tools, isPreview = false): Promise<KubernetesNode[]> {
-  const api = await tools.kubectl();
-  const seen = await api.nodes();
+async function settledNodes(live: LiveCluster, isPreview = false): Promise<KubernetesNode[]> {
+  const { cluster, kubernetes } = live;
+  const tools = await live.connect();
+  const seen = await kubernetes.nodes();
   const reporting = reportingIn(cluster, seen);
   if (isPreview || reporting.length === 0) return seen;
   await lifeOf(reporting, cluster, tools);
-  return api.nodes();
+  return kubernetes.nodes();
 }
 
 function reportingIn({ offline = [] }: RunningCluster, seen: KubernetesNode[]): RunningCluster["nodes"] {

@@ -7,9 +7,11 @@ import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../model/message.ts";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import { requireWithin } from "../../util/wait.ts";
+import { nodeOf } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { nodeReasons } from "../health/node-health.ts";
 import { waitingFor } from "../health/wait-causes.ts";
 import { systemDifference } from "../observed/running-differences.ts";
@@ -29,13 +31,13 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
     const node = nodeOf(cluster, seen.name);
     try {
       await lock.hold();
-      await this.tools.use(async (tools) => {
-        await this.complete(node, tools);
-        const api = await tools.kubectl();
-        const health = () => nodeReasons(node, tools.talosctl, api);
-        await requireWithin(healthTimeoutSeconds, waitingFor(node, tools.talosctl, progress, health));
-        await api.unmarkOffline(seen);
-      });
+      const tools = await this.live.connect();
+      await this.complete(node, tools);
+      // Fail at once if no control plane node issues it, instead of waiting for the node.
+      await tools.kubeconfig();
+      const health = () => nodeReasons(node, tools.talosctl, tools.kubernetes);
+      await requireWithin(healthTimeoutSeconds, waitingFor(node, tools.talosctl, progress, health));
+      await tools.kubernetes.unmarkOffline(seen);
     } catch (error) {
       throw new RunError(
         `${node.name} stays cordoned: ${messageOf(error)}; fix the cause or set its \`offline: true\` again, then run \`up\``,

@@ -5,8 +5,9 @@ import { observe } from "../../model/observation.ts";
 import { waitUntil } from "../../util/wait.ts";
 import { issuerIn } from "../certificates/issuer.ts";
 import type { Api } from "../certificates/rotation-record.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../clients/live-cluster.ts";
 import { ownershipOfNode } from "../guards/state-owner.ts";
 import { findMachine } from "../observed/find-machine.ts";
 import { readRunning } from "../observed/running-system.ts";
@@ -20,20 +21,19 @@ export type ReturnObstacle =
  * it. `Rejoin` also finds a control plane with data from before a restore of etcd.
  * @param timeoutSeconds time for the machine to boot
  */
-export function returnObstacle(
+export async function returnObstacle(
   node: GateNode,
   next: Versions,
   cluster: RunningCluster,
   timeoutSeconds: number,
 ): Promise<ReturnObstacle | undefined> {
-  return new ClusterTools(cluster).use(async (tools) => {
-    let found: ReturnObstacle | undefined;
-    await waitUntil(async () => {
-      found = await inspect(node, next, cluster, tools);
-      return found?.kind === "silent" ? [node.name] : [];
-    }, timeoutSeconds);
-    return found;
-  });
+  const tools = await new LiveCluster(cluster).connect();
+  let found: ReturnObstacle | undefined;
+  await waitUntil(async () => {
+    found = await inspect(node, next, cluster, tools);
+    return found?.kind === "silent" ? [node.name] : [];
+  }, timeoutSeconds);
+  return found;
 }
 
 async function inspect(

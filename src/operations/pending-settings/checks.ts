@@ -7,7 +7,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { removalSteps } from "../../model/removal-hints.ts";
 import type { VmControl } from "../../proxmox/vms/vm-control.ts";
-import type { RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import { namingOf } from "../configuration/host-name.ts";
 import { findPendingVms } from "../gate/pending-vms.ts";
 import { datapathFindings } from "./cilium-datapath.ts";

@@ -7,10 +7,11 @@ import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
-import { ClusterTools, nodeOf, type Tools } from "../clients/cluster-tools.ts";
+import { nodeOf } from "../clients/cluster-description.ts";
 import { failedWith } from "../clients/errors.ts";
 import { listObjects } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { LiveCluster, type Tools } from "../clients/live-cluster.ts";
 import { foreignText } from "../observed/platform/foreign-text.ts";
 import { readDisks } from "../observed/storage/disk-contents.ts";
 import { clusterChecks, hostChecks, nodeChecks, type RemainingOptions } from "./checks.ts";
@@ -28,7 +29,7 @@ export async function findRemaining(options: RemainingOptions): Promise<Remainin
   const all = (reason: unknown): Finding[] =>
     cluster.nodes.map(({ name }) => ({ node: name, ...unread(reason, `${toolFor("kubectl", stack)} get nodes`) }));
   const [inCluster, onHosts] = await Promise.all([
-    whileAnswering(() => new ClusterTools(cluster).use((tools) => askCluster(options, tools)).catch(all)),
+    whileAnswering(() => askCluster(options).catch(all)),
     Promise.all(hostChecks.map((check) => check(options))),
   ]);
   return grouped([...(inCluster ?? all("the cluster does not answer")), ...onHosts.flat()]);
@@ -41,7 +42,8 @@ export function isSilent(remaining: readonly Remaining[], nodeCount: number): bo
   );
 }
 
-async function askCluster(options: RemainingOptions, tools: Tools): Promise<Finding[]> {
+async function askCluster(options: RemainingOptions): Promise<Finding[]> {
+  const tools = await new LiveCluster(options.cluster).connect();
   const view = await viewOf(options, tools);
   const ofCluster = clusterChecks.map((check) =>
     check(view, options).catch((error) => [{ subject: "the cluster", ...unread(error, `${view.kubectl} get nodes`) }]),
@@ -50,7 +52,7 @@ async function askCluster(options: RemainingOptions, tools: Tools): Promise<Find
 }
 
 async function viewOf({ stack, cluster }: RemainingOptions, tools: Tools): Promise<ClusterView> {
-  const api = cluster.answers ? new KubernetesNodes(cluster.answers.kubectl) : await tools.kubectl();
+  const api = cluster.answers ? new KubernetesNodes(cluster.answers.kubectl) : tools.kubernetes;
   const nodes = (await api.objects()).filter(
     ({ metadata, status }) =>
       cluster.nodes.some(({ name }) => name === metadata.name) &&
@@ -116,8 +118,7 @@ async function askAddons({ addons = [] }: RemainingOptions, view: ClusterView, t
 }
 
 /** Returns the findings that have no repair, or whose repair has failed. */
-async function repaired(findings: readonly Finding[], tools: Tools): Promise<Finding[]> {
-  const { kubectl } = await tools.kubectl();
+async function repaired(findings: readonly Finding[], { kubectl }: Tools): Promise<Finding[]> {
   const left: Finding[] = [];
   for (const finding of findings) {
     const { repair } = finding;

@@ -1,11 +1,12 @@
 /** Reads the live objects that can depend on an add-on, for the rules in this folder. */
-import { messageOf } from "../../model/message.ts";
+import { explained, messageOf } from "../../model/message.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
-import { inDownstream, NoCredentialsError } from "../managed/running-cluster.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
+import { NoCredentialsError, reachDownstream } from "../managed/downstream-cluster.ts";
 import type { LiveObject } from "../observed/owner-inventory.ts";
 
 const typesAtOnce = 4;
@@ -43,18 +44,19 @@ export function liveReader(
 
 function readerOf(cluster: RunningCluster): LiveReader {
   return (types, downstream) =>
-    new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(async (tools) => {
-      return readCluster((await tools.kubectl()).kubectl, types, downstream);
-    });
+    readCluster(new LiveCluster(cluster, { seconds: timeoutSeconds }).kubectl, types, downstream);
 }
 
 /** Lists objects in a cluster or its downstream cluster. Finds none if Cluster API has not created the latter yet. */
 export async function readCluster(kubectl: Kubectl, types: readonly string[], downstream?: string): Promise<Live> {
   if (!downstream) return readTypes(kubectl, types);
-  return inDownstream(kubectl, downstream, (inside) => readTypes(inside, types)).catch((error: unknown): Live => {
+  try {
+    const inside = await reachDownstream(kubectl, downstream);
+    return await explained("its Kubernetes API", readTypes(inside.kubectl, types));
+  } catch (error) {
     if (error instanceof NoCredentialsError) return new Map();
     throw error;
-  });
+  }
 }
 
 /**

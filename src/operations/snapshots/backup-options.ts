@@ -1,4 +1,4 @@
-import type { RunningCluster } from "../clients/cluster-tools.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import type { Store } from "./store.ts";
 

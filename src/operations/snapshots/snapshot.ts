@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "../../model/message.ts";
 import { fileStream } from "../../setup/network/file-stream.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import { withPrivateFile } from "../../util/private-folder.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { statusOf } from "../etcd/members.ts";
 import { encrypt, keyOf } from "./snapshot-file.ts";
@@ -24,20 +25,21 @@ export interface SnapshotOptions {
 export async function saveSnapshot(
   node: NodeAddress,
   name: string,
-  { talosctl, write }: Tools,
+  { talosctl }: Tools,
   options: SnapshotOptions,
 ): Promise<string> {
   const alarm = alarmReason([await statusOf(node, talosctl)]);
   if (alarm) throw new Error(alarm);
-  const plain = await write(`${name}.db`, "");
-  await talosctl.saveSnapshot(node, plain);
-  const path = await keepSnapshot(plain, name, options);
-  const store = openStore(await options.store?.());
-  if (!store) return path;
-  return uploadSnapshot(plain, name, store).then(
-    (location) => `${path} and ${location}`,
-    (error: unknown) => `${path} only: ${messageOf(error)}`,
-  );
+  return withPrivateFile(`${name}.db`, "", async (plain) => {
+    await talosctl.saveSnapshot(node, plain);
+    const path = await keepSnapshot(plain, name, options);
+    const store = openStore(await options.store?.());
+    if (!store) return path;
+    return uploadSnapshot(plain, name, store).then(
+      (location) => `${path} and ${location}`,
+      (error: unknown) => `${path} only: ${messageOf(error)}`,
+    );
+  });
 }
 
 /** Encrypts a snapshot with the store's public key, and uploads it. Returns its location. */

@@ -1,5 +1,6 @@
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { gateOnly, NodeChanges } from "../gate/node-changes.ts";
 
 export interface PendingConfiguration {
@@ -13,7 +14,7 @@ export interface PendingConfiguration {
 export async function applyThroughGate(
   pending: readonly PendingConfiguration[],
   options: OperationOptions,
-  { talosctl, write }: Tools,
+  { talosctl }: Tools,
 ): Promise<void> {
   const changes = new NodeChanges({
     ...options,
@@ -24,8 +25,7 @@ export async function applyThroughGate(
   for (const { node, configuration, reason } of pending) {
     options.log(`${node.name}: ${reason}`);
     await changes.before(node.name, node.address);
-    const file = await write(`${node.name}-pending.yaml`, configuration);
-    await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
+    await talosctl.applyConfiguration(node, configuration, ["--mode", "auto"]);
     await changes.after(node.name);
   }
 }

@@ -3,7 +3,8 @@
 import { minorOf } from "../../config/compatibility.ts";
 import { describeSetting } from "../../model/answers.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { withRunningKubernetes } from "../observed/configured-versions.ts";
 import { applyThroughGate } from "./apply-through-gate.ts";
 import type { Survey, UpgradeNode } from "./survey.ts";

@@ -11,8 +11,8 @@ import { compareVersions } from "../../config/compatibility.ts";
 import { hasArguments } from "../../config/hint-context.ts";
 import { messageOf } from "../../model/message.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import { catchUpMark, type KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { readEtcdHealth } from "../health/health.ts";
 import { type ExpectedSystem, installerDifference, systemDifference } from "../observed/running-differences.ts";
 import { observeRunning, type RunningSystem } from "../observed/running-system.ts";
@@ -79,13 +79,13 @@ export class CatchUp extends Operation<CatchUpOptions> {
       (node) => !isCovered(node.name) && (joined.includes(node) || this.isSuspect(node, seen)),
     );
     if (suspects.length === 0) return [];
-    const [answers, etcd] = await this.tools.use(({ talosctl }) =>
-      Promise.all([observeRunning(suspects, talosctl), readEtcdHealth(suspects, talosctl)]),
-    );
+    const tools = await this.live.connect();
+    const { talosctl } = tools;
+    const [answers, etcd] = await Promise.all([observeRunning(suspects, talosctl), readEtcdHealth(suspects, talosctl)]);
     const kept = new Map<GateNode, string>();
     for (const node of suspects.filter((each) => joined.includes(each))) {
       const answer = answers.get(node.name);
-      const text = answer?.isKnown && (await this.tools.use((tools) => reusedDifference(node, answer.value, tools)));
+      const text = answer?.isKnown && (await reusedDifference(node, answer.value, tools));
       if (text) kept.set(node, text);
     }
     const found = suspects.flatMap((node) => {
@@ -147,7 +147,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
       const pending = await Promise.all(
         nodes.map(async (node) => ({ node, reason, configuration: await machineConfiguration(node.name) })),
       );
-      await this.tools.use((tools) => applyThroughGate(pending, { ...this.options, log: report }, tools));
+      await applyThroughGate(pending, { ...this.options, log: report }, await this.live.connect());
       await this.mark(nodes, false);
     } catch (error) {
       throw new RunError(messageOf(error));
@@ -171,7 +171,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
     // An empty `earlier` means that Kubernetes has not answered. It is then only asked again for a machine known as
     // reused.
     const asksAgain = cluster.nodes.some((node) => node.keepsOtherSystem || (earlier.length > 0 && isNew(node)));
-    const seen = asksAgain ? await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()) : earlier;
+    const seen = asksAgain ? await this.live.kubernetes.nodes() : earlier;
     const listed = cluster.nodes.filter(({ name }) => seen.some((each) => each.name === name));
     for (const node of listed) {
       if (seen.some(({ name, isReused }) => isReused && name === node.name)) node.keepsOtherSystem = true;
@@ -179,10 +179,9 @@ export class CatchUp extends Operation<CatchUpOptions> {
     return { seen, joined: listed.filter(isNew) };
   }
 
-  private mark(nodes: GateNode[], isUnfinished: boolean): Promise<void> {
-    return this.tools.use(async ({ kubectl }) => {
-      for (const { name } of nodes) await (await kubectl()).markCatchUp(name, isUnfinished, this.reused.includes(name));
-    });
+  private async mark(nodes: GateNode[], isUnfinished: boolean): Promise<void> {
+    for (const { name } of nodes)
+      await this.live.kubernetes.markCatchUp(name, isUnfinished, this.reused.includes(name));
   }
 
   private isSuspect({ name }: GateNode, seen: readonly KubernetesNode[]): boolean {

@@ -7,7 +7,7 @@
 import { talosHas } from "../../config/talos-versions.ts";
 import { documentsOf } from "../../talos/config/configuration-diff.ts";
 import { multipath } from "../../talos/nodes/extension-services.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
 import { configurationText } from "../configuration/configuration-text.ts";
 
@@ -23,7 +23,7 @@ function hasExtensionFile(configuration: string): boolean {
 /**
  * Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts.
  */
-export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl, write }: Tools): Promise<void> {
+export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl }: Tools): Promise<void> {
   if (!hasExtensionFile(next) || !talosHas(await talosctl.version(node), "multipathFile")) return;
   const running = await talosctl.machineConfiguration(node);
   if (hasExtensionFile(running)) return;
@@ -31,6 +31,5 @@ export async function supplyExtensionFile(node: NodeAddress, next: string, { tal
     ...documentsOf(running).filter((each) => !isFormerFile(each)),
     ...documentsOf(next).filter(isFile),
   ];
-  const file = await write(`${node.name}-files.yaml`, configurationText(documents));
-  await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
+  await talosctl.applyConfiguration(node, configurationText(documents), ["--mode", "auto"]);
 }

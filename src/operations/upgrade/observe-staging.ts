@@ -6,8 +6,8 @@ import type { HealthCheck } from "../../config/health-check.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { describeUnmet } from "../../util/wait.ts";
-import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
+import { LiveCluster } from "../clients/live-cluster.ts";
 import { Recovery } from "../health/recovery.ts";
 import { clusterInState } from "../observed/deployed-nodes.ts";
 import { foreignText } from "../observed/platform/foreign-text.ts";
@@ -23,7 +23,6 @@ export type StagingProblem = (addons: readonly string[]) => string | undefined;
 export interface Staging {
   name: string;
   deployed: Deployed;
-  tools: Pick<Tools, "write">;
   kubectl: Kubectl;
   signal: AbortSignal;
   /** Why the change of an add-on must wait, by its name. */
@@ -57,15 +56,16 @@ export async function observeStaging(
     }
   };
   try {
-    return await new ClusterTools(clusterInState(deployed, name), signal).use<StagingProblem>(async (tools) => {
-      const { kubectl } = await tools.kubectl();
-      const healthChecks = deployed.outputs?.().healthChecks as HealthCheck[] | undefined;
-      const unmet = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
-      if (unmet.length > 0) return () => `a health check of cluster ${name} fails: ${line(unmet.join("; "))}`;
-      await read(name, kubectl, own);
-      await observeManaged({ name, deployed, tools, kubectl, signal, problems, read, line });
-      return (addons) => addons.map((addon) => problems.get(addon)).find(Boolean);
-    });
+    const live = new LiveCluster(clusterInState(deployed, name), { signal });
+    const { kubectl } = live;
+    // Fail here if Talos does not answer, because `read` would only report problems of single add-ons.
+    await live.kubeconfig();
+    const healthChecks = deployed.outputs?.().healthChecks as HealthCheck[] | undefined;
+    const unmet = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
+    if (unmet.length > 0) return () => `a health check of cluster ${name} fails: ${line(unmet.join("; "))}`;
+    await read(name, kubectl, own);
+    await observeManaged({ name, deployed, kubectl, signal, problems, read, line });
+    return (addons) => addons.map((addon) => problems.get(addon)).find(Boolean);
   } catch (error) {
     return () => `cluster ${name} is not available: ${line(messageOf(error))}`;
   }

@@ -9,9 +9,9 @@ import pRetry from "p-retry";
 import { messageOf } from "../../model/message.ts";
 import { errorBehind, type Observation, observe } from "../../model/observation.ts";
 import { stopSignal } from "../../util/run-tool.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { outdatedTaint } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { NodeObject } from "../clients/objects.ts";
 
 /** Kubelets and controllers change their nodes too, so a write can meet a conflict. */
@@ -35,14 +35,13 @@ export async function requireUntainted(tools: Tools): Promise<void> {
   });
 }
 
-async function removeFromNodes({ kubectl }: Tools): Promise<void> {
-  const api = await kubectl();
-  const changed = (await api.objects()).flatMap((node) => withoutTaint(node) ?? []);
+async function removeFromNodes({ kubernetes }: Tools): Promise<void> {
+  const changed = (await kubernetes.objects()).flatMap((node) => withoutTaint(node) ?? []);
   const results: Observation<void>[] = [];
   for (let done = 0; done < changed.length; done += writesAtOnce) {
     results.push(
       ...(await Promise.all(
-        changed.slice(done, done + writesAtOnce).map((node) => observe(() => api.saveTaints(node))),
+        changed.slice(done, done + writesAtOnce).map((node) => observe(() => kubernetes.saveTaints(node))),
       )),
     );
   }

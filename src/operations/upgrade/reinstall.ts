@@ -7,8 +7,9 @@
 import { RunError } from "@pulumi/pulumi";
 import { failuresOf, messageOf } from "../../model/message.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { writeUnchecked } from "../clients/installer.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { during } from "../clients/progress.ts";
 import { waitForBoot } from "../gate/reboot-node.ts";
 import { schematicIn, versionsIn } from "../observed/configured-versions.ts";

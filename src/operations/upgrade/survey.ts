@@ -12,8 +12,9 @@ import { observe } from "../../model/observation.ts";
 import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { waitUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { reporting } from "../clients/progress.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
 import { isSameInstaller, type RunningVersions, runsSystem, versionsIn } from "../observed/configured-versions.ts";
@@ -114,7 +115,7 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
   );
   const [holder, listed] = await Promise.all([
     vipHolder(controlPlanesOf(answering.map(({ node }) => node)), endpoint, tools.talosctl),
-    observe(async () => (answering.some(writesWhileRunning) ? (await tools.kubectl()).nodes() : [])),
+    observe(async () => (answering.some(writesWhileRunning) ? tools.kubernetes.nodes() : [])),
   ]);
   const seen = listed.isKnown ? listed.value : [];
   const nodes = answering.map((each) => ({ ...each, seen: seen.find(({ name }) => name === each.node.name) }));

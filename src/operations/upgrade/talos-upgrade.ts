@@ -17,8 +17,9 @@ import { minorOf } from "../../config/compatibility.ts";
 import { failuresOf, messageOf } from "../../model/message.ts";
 import { awaitedLater, bestEffort } from "../../model/observation.ts";
 import { requireWithin } from "../../util/wait.ts";
-import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import type { OperationOptions } from "../clients/operation.ts";
 import { during } from "../clients/progress.ts";
 import type { Gate } from "../gate/gate.ts";
 import { bootSeconds, rebootNode } from "../gate/reboot-node.ts";
@@ -138,22 +139,22 @@ export class TalosUpgrade {
     await this.stageExtensionSettings(upgrade);
     if (!writesWhileRunning(upgrade) || !seen?.bootId) return false;
     if (seen.pending?.system !== next.installer) {
-      const api = await this.tools.kubectl();
-      await api.markPending(seen, "system", unfinished);
-      const write = (): Promise<boolean> => writeSystem(this.tools.talosctl, node, next.installer);
+      const { talosctl, kubernetes } = this.tools;
+      await kubernetes.markPending(seen, "system", unfinished);
+      const write = (): Promise<boolean> => writeSystem(talosctl, node, next.installer);
       if (!(await during(`writing Talos ${next.talos} to the disk of ${node.name}`, this.options.progress, write)))
         return false;
-      await api.markPending(seen, "system", next.installer);
+      await kubernetes.markPending(seen, "system", next.installer);
     }
     this.waiting.add(node.name);
     return true;
   }
 
   private async stageExtensionSettings({ node }: UpgradeNode): Promise<void> {
-    const { talosctl, write } = this.tools;
+    const { talosctl } = this.tools;
     const next = await this.options.machineConfiguration(node.name);
     const staged = withExtensionSettings(await talosctl.machineConfiguration(node), next);
-    if (staged) await talosctl.applyAtNextBoot(node, await write(`${node.name}-staged.yaml`, staged));
+    if (staged) await talosctl.applyAtNextBoot(node, staged);
   }
 }
 

@@ -5,7 +5,7 @@ import type { UpgradeTimes } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import { legacyMaskFlag } from "../../talos/config/node-masks.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
-import type { Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import { printableManifests } from "./bootstrap-manifests.ts";
 import { pendingMaskFlags } from "./mask-flag.ts";
@@ -68,9 +68,7 @@ async function describeManifests(options: UpgradePreviewOptions): Promise<string
 /** Describes the APIs in use that the new Kubernetes version removes, according to the API servers that answer. */
 async function describeRemoved(options: UpgradePreviewOptions, tools: Tools): Promise<string> {
   const servers = controlPlanesOf(existingNodes(options));
-  const metrics = await Promise.all(
-    servers.map(({ address }) => observe(async () => (await tools.kubectl()).metrics(address))),
-  );
+  const metrics = await Promise.all(servers.map(({ address }) => observe(() => tools.kubernetes.metrics(address))));
   const silent = servers.filter((_, index) => !metrics[index]?.isKnown).map(({ name }) => name);
   const apis = removedApis(
     metrics.map((each) => (each.isKnown ? each.value : "")).join("\n"),

@@ -13,7 +13,8 @@ import { observe, optionalDetail } from "../../model/observation.ts";
 import { offlineHint } from "../../model/offline.ts";
 import { tryUntil } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import type { Tools } from "../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../clients/operation.ts";
 import { during, reporting } from "../clients/progress.ts";
 import { findBroken, findWithoutApi } from "../health/broken-nodes.ts";
 import { waitForLeaders } from "../health/leader-election.ts";
@@ -102,8 +103,9 @@ export class Upgrade extends Operation<UpgradeOptions> {
    */
   run(): Promise<void> {
     const { cluster, release } = this.options;
-    this.started ??= this.tools
-      .use((tools) => this.upgrade(tools))
+    this.started ??= this.live
+      .connect()
+      .then((tools) => this.upgrade(tools))
       .catch(async (error: unknown) => {
         throw new Error(
           `the upgrade of cluster ${cluster.name} to release ${release.name} has stopped: ${messageOf(error)}; ` +
@@ -116,25 +118,25 @@ export class Upgrade extends Operation<UpgradeOptions> {
   /** Returns whether all nodes answer and run the release. An `up --target` can skip the upgrade. */
   async isComplete(): Promise<boolean> {
     if (this.started) return true;
-    const { problems, otherKubernetes, waves } = await this.tools.use((tools) => survey(this.options, tools, 0));
+    const { problems, otherKubernetes, waves } = await survey(this.options, await this.live.connect(), 0);
     return problems.length + otherKubernetes.length + waves.length === 0;
   }
 
   /** Describes what {@link run} will do; empty if there is nothing to do. */
-  preview(): Promise<PlannedUpgrade | undefined> {
-    return this.tools.use((tools) => planUpgrade(this.options, tools));
+  async preview(): Promise<PlannedUpgrade | undefined> {
+    return planUpgrade(this.options, await this.live.connect());
   }
 
   /**
    * Waits until the canaries are ready. No node is upgraded after them, so no gate would notice a canary that an
    * earlier run has left broken.
    */
-  private async requireReadyCanaries({ nodes }: Survey, { kubectl, talosctl }: Tools): Promise<void> {
+  private async requireReadyCanaries({ nodes }: Survey, { kubernetes, talosctl }: Tools): Promise<void> {
     const { cluster, canaries, requireReady, healthTimeoutSeconds, progress } = this.options;
     if (!canaries || !requireReady) return;
     const names = canaries.nodes.filter((name) => nodes.some(({ node }) => node.name === name));
     const poll = withCauses(ofNodes(cluster.nodes, talosctl), async () => {
-      const unready = (await (await kubectl()).nodes()).filter(({ name, ready }) => !ready && names.includes(name));
+      const unready = (await kubernetes.nodes()).filter(({ name, ready }) => !ready && names.includes(name));
       return unready.map(({ name }) => `the canary ${name} is not ready`);
     });
     const problems = await tryUntil(reporting("waiting for the canaries", progress, poll), healthTimeoutSeconds);
@@ -207,7 +209,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const { cluster, release } = this.options;
     const goal = this.options.canaries?.release.talos ?? cluster.talos;
     const nodes = existingNodes(this.options);
-    const observed = await this.tools.use(({ talosctl }) => observeRunning(nodes, talosctl));
+    const observed = await observeRunning(nodes, (await this.live.connect()).talosctl);
     const answers = [...observed.values()].map((answer) => (answer.isKnown ? answer.value : undefined));
     const talos = answers.filter((running) => running?.talos === goal).length;
     const kubernetes = answers.filter(

@@ -6,7 +6,7 @@ import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { type Observation, observe } from "../../model/observation.ts";
-import { downstreamKubeconfig } from "../../operations/managed/running-cluster.ts";
+import { downstreamKubeconfig } from "../../operations/managed/downstream-cluster.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import {
   chartsOf,

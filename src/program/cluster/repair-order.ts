@@ -2,7 +2,8 @@ import type { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { TalosClusterArgs } from "../../../components/talos-cluster/args.ts";
 import type { TalosCluster } from "../../../components/talos-cluster.ts";
-import { isKubernetesReady } from "../../operations/clients/query-cluster.ts";
+import { observe } from "../../model/observation.ts";
+import { LiveCluster } from "../../operations/clients/live-cluster.ts";
 import { knownValue } from "../../operations/hooks/after-up.ts";
 import { engineCommand } from "../../operations/hooks/engine-command.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
@@ -31,7 +32,9 @@ export function beforeAddons(
   const { verb, continuesOnError } = engineCommand();
   const repaired = async (): Promise<void> => {
     if (!kubeconfig || areAddonsFirst(forNodes)) return;
-    if (!(await whileAnswering(() => isKubernetesReady(kubeconfig())))) await talos.lifecycle.whenSettled;
+    const { kubernetes } = LiveCluster.at(kubeconfig());
+    const isReady = await whileAnswering(() => observe(() => kubernetes.ready()));
+    if (!(isReady?.isKnown && isReady.value)) await talos.lifecycle.whenSettled;
   };
   return repaired().then(async () => {
     await plan.deployment?.retry(talos.kubeconfig);

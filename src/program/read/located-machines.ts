@@ -1,8 +1,10 @@
 import type { StackFiles } from "../../config/index.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import type { Located, Observed, ObservedNode } from "../../model/observed.ts";
+import { ignoreToolError } from "../../operations/clients/errors.ts";
+import { LiveCluster } from "../../operations/clients/live-cluster.ts";
 import { runsAt } from "../../operations/observed/addresses.ts";
-import { withTalosctl } from "../../operations/observed/deployed-nodes.ts";
+import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { displacedTo, hasLeftMaintenance } from "../../operations/observed/find-machine.ts";
 import { answerOf } from "../../operations/observed/liveness/talos-probe.ts";
 import { planNodes } from "../../talos/nodes/node-plan.ts";
@@ -22,7 +24,7 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
     return { ...deployed, isLocated: true };
   const { plan } = planAddresses(config, files.shared, stack);
   const planned = planNodes(config, files.shared, plan, deployed.nodes).nodes;
-  const ask = <T>(work: Parameters<typeof withTalosctl<T>>[2]) => withTalosctl<T | null>(talos, deployed, work, null);
+  const live = new LiveCluster({ ...clusterInState(deployed), talos });
 
   const locate = async (name: string, node: ObservedNode): Promise<Partial<ObservedNode>> => {
     const { address, nextAddress = address } = node;
@@ -34,13 +36,15 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
     const own = planned.find((each) => each.name === name);
     const { maintenanceAddress = address } = own?.metal ?? node;
     const isElsewhere = ![address, own?.addresses[0]].includes(maintenanceAddress) && !own?.isOffline;
-    const foundAt =
-      isElsewhere && (await ask((talosctl) => displacedTo({ name, address, maintenanceAddress }, { talosctl })));
-    if (foundAt) return { foundAt };
+    if (isElsewhere) {
+      const found = live.connect().then((tools) => displacedTo({ name, address, maintenanceAddress }, tools));
+      const foundAt = await found.catch(ignoreToolError);
+      if (foundAt) return { foundAt };
+    }
     if (isInSubnet) return {};
     // Count the machine as reset if no Talos answers at its old address. The old subnet often has no route, or belongs
     // to other machines.
-    const { kind } = await withTalosctl(talos, deployed, (talosctl) => answerOf({ name, address }, talosctl));
+    const { kind } = await answerOf({ name, address }, (await live.connect()).talosctl);
     return kind === "running" || kind === "error" ? {} : { isReset: true };
   };
 
@@ -59,7 +63,8 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
     if (!metal || metal.maintenanceAddress === address || isOffline || (isRecorded && deployed.isBootstrapped))
       return false;
     const node = { name, address, maintenanceAddress: metal.maintenanceAddress, role, isRecorded };
-    return (await ask((talosctl) => hasLeftMaintenance(node, { talosctl }))) ?? false;
+    const hasLeft = live.connect().then((tools) => hasLeftMaintenance(node, tools));
+    return (await hasLeft.catch(ignoreToolError)) ?? false;
   };
 
   const [located, arrivals] = await Promise.all([

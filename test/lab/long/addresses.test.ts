@@ -109,7 +109,7 @@ describe("addresses of bare-metal machines", () => {
     set({ metal: [one], network: networkOf("192.168.20") });
     assert.match(await failure(), /one still has the address 192.168.7.51.*docs\/networks.md#another-subnet/);
     await site.withEngine("luna", () =>
-      new Talosctl(talos, join(site.folder, ".orrery/lab/luna/talosconfig")).reset({
+      new Talosctl(talos, site.read(".orrery/lab/luna/talosconfig")).reset({
         name: "one",
         address: "192.168.7.51",
       }),

@@ -14,7 +14,7 @@ import { findSnapshot, readIdentities } from "../../../src/features/backups/cli/
 import { Backup } from "../../../src/features/backups/operations/backup.ts";
 import { countObjects } from "../../../src/features/backups/operations/drill.ts";
 import { Restore } from "../../../src/features/backups/operations/restore/restore.ts";
-import { ClusterTools } from "../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../src/operations/clients/live-cluster.ts";
 import { saveSnapshot, uploadSnapshot } from "../../../src/operations/snapshots/snapshot.ts";
 import { encrypt } from "../../../src/operations/snapshots/snapshot-file.ts";
 import { Store, type StoreAccess, snapshotName } from "../../../src/operations/snapshots/store.ts";
@@ -55,9 +55,9 @@ describe("backups in SeaweedFS", () => {
       const [node = assert.fail()] = options.cluster.nodes;
       const place = { folder: options.folder, password: async () => "password" };
       const beforeUpgrade = (to: StoreAccess) =>
-        new ClusterTools(options.cluster).use((tools) =>
-          saveSnapshot(node, "upgrade", tools, { ...place, store: async () => to }),
-        );
+        new LiveCluster(options.cluster)
+          .connect()
+          .then((tools) => saveSnapshot(node, "upgrade", tools, { ...place, store: async () => to }));
       assert.match(await beforeUpgrade(access), /upgrade\.db\.enc and s3:\/\/backups\/etcd\/luna\/upgrade-/);
       const location = await new Backup(options).run();
       const keys = await s3.keys("etcd/luna/luna-");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withKubectl } from "../../../src/operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../src/operations/clients/live-cluster.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -12,9 +12,7 @@ describe("a namespace that was deleted by hand", () => {
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons }));
     await site.deploy("luna");
     await site.withEngine("luna", async () => {
-      await withKubectl(site.read(".orrery/lab/luna/kubeconfig"), "cannot delete it", (kubectl) =>
-        kubectl("delete", "namespace", "cert-manager"),
-      );
+      await LiveCluster.at(site.read(".orrery/lab/luna/kubeconfig")).kubectl("delete", "namespace", "cert-manager");
     });
     await site.pass(120);
     const runs = () =>

@@ -6,19 +6,16 @@ import { Talosctl } from "../../../src/operations/clients/talosctl.ts";
 import { answerOf } from "../../../src/operations/observed/liveness/talos-probe.ts";
 import { exampleFolder } from "../../../src/setup/places.js";
 import { requiredVersions } from "../../../src/setup/talosctl.ts";
-import { withPrivateFolder } from "../../../src/util/private-folder.ts";
 import { freePort } from "../../support/ports.ts";
 import { certificate as cert, key } from "../../unit/proxmox/test-certificate.ts";
 
 const [version = ""] = requiredVersions([exampleFolder]);
 const context = { ca: btoa(cert), crt: btoa(cert), key: btoa(key) };
 
-function kindAt(port: number, credentials: object = context): Promise<string> {
-  return withPrivateFolder(async ({ write }) => {
-    const file = await write("talosconfig", JSON.stringify({ context: "x", contexts: { x: credentials } }));
-    const answer = await answerOf({ name: "x", address: `127.0.0.1:${port}` }, new Talosctl(version, file), true);
-    return `${answer.kind}: ${"reason" in answer && answer.reason}`;
-  });
+async function kindAt(port: number, credentials: object = context): Promise<string> {
+  const talosconfig = JSON.stringify({ context: "x", contexts: { x: credentials } });
+  const answer = await answerOf({ name: "x", address: `127.0.0.1:${port}` }, new Talosctl(version, talosconfig), true);
+  return `${answer.kind}: ${"reason" in answer && answer.reason}`;
 }
 
 describe("the errors of the real talosctl", () => {

@@ -7,7 +7,7 @@ import { isLoginAccepted } from "../../../src/cli/backend/login.ts";
 import { pulumiJson } from "../../../src/cli/doctor/workstation.ts";
 import { openStack, openWorkspace } from "../../../src/cli/engine/workspace.ts";
 import { renderTemplate } from "../../../src/operations/charts/helm.ts";
-import { kubectlFor } from "../../../src/operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../src/operations/clients/live-cluster.ts";
 import { runInLab } from "../../lab/support/lab-command.ts";
 import { userSettings } from "../../support/user-settings.ts";
 
@@ -20,7 +20,7 @@ describe("the user's settings of other tools", function () {
   it("do not cancel a deletion", async () => {
     // Like kubectl 1.34 without input, if the kuberc makes `delete` interactive.
     install("kubectl", '[ "$KUBERC" = off ] && echo deleted || echo deletion is cancelled');
-    assert.equal(await kubectlFor("/dev/null")("delete", "node", "old"), "deleted\n");
+    assert.equal(await LiveCluster.atFile("/dev/null").kubectl("delete", "node", "old"), "deleted\n");
   });
 
   it("do not send Helm to another cluster or storage", async () => {

@@ -30,7 +30,7 @@ describe("a check that a failed request prevents", () => {
     const cluster = { name: "sol", talos: "", nodes: [] };
     const evacuation = new Evacuation({ cluster, log: (line) => lines.push(line) }, "pve01");
     Object.assign(evacuation, {
-      tools: { use: async () => fail() },
+      live: { kubectl: async () => fail() },
       steps: new Map([[{ name: "solwk01" }, { node: "solwk01" }]]),
       objections: async () => [],
     });

@@ -12,14 +12,14 @@ describe("the guards of the health gate", () => {
       etcdMembers: async () => planes.map(({ name, address }) => ({ hostname: name, address })),
       service: async () => ({ isHealthy: true }),
     };
-    const kubectl = async () => ({
+    const kubernetes = {
       nodes: async () => nodes.map(({ name }) => ({ name, ready: isReady || name !== "xcp02", message: "" })),
       mirrorPods: async () => undefined,
-    });
+    };
+    const tools = { talosctl, kubernetes, kubeconfig: async () => "" };
     const etcd = planes.map((each) => ({ node: each, healthy: hasEtcd || each.name !== "xcp02" }));
     const change = { node, etcd, interrupts: true, changing: new Set([node.name]) };
-    return (await new Tolerance({ cluster: { nodes }, requireReady: true }).check(change, { talosctl, kubectl }))
-      .reasons;
+    return (await new Tolerance({ cluster: { nodes }, requireReady: true }).check(change, tools)).reasons;
   }
 
   testGuard("quorum", /without xcp01 only 1 would be healthy/, (isHarmful) =>

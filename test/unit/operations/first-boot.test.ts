@@ -23,7 +23,7 @@ describe("the first boot of a VM", () => {
     const resets: VmAddress[] = [];
     let probes = 0;
     const boots = new FirstBoots({
-      withProbe: (work) => work(async () => answerOf(resets.length, probes++)),
+      createProbe: async () => async () => answerOf(resets.length, probes++),
       newVms: { hasCreated: () => isCreated, proveCreated: async () => (isProven ? vm : undefined) },
       vms: { reset: async (each) => void (failure ? assert.fail(failure) : resets.push(each)) },
       vmOf: () => vm,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { tryOnNodes } from "../../../src/operations/access/personal-credentials.ts";
-import { ClusterTools } from "../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../src/operations/clients/live-cluster.ts";
 
 describe("the check of a reader's talosconfig", () => {
   afterEach(() => mock.restoreAll());
@@ -12,7 +12,7 @@ describe("the check of a reader's talosconfig", () => {
       machineStatus: async () => ({}),
       tryCall: async ({ name }) => ({ code: 1, stdout: "", stderr: errors[name] }),
     };
-    mock.method(ClusterTools.prototype, "use", (work) => work({ talosctl }));
+    mock.method(LiveCluster.prototype, "connect", async () => ({ talosctl }));
     const lines: string[] = [];
     await tryOnNodes({ nodes: [{ name: "cp" }, { name: "wk" }] }, "reader", (line) => lines.push(line));
     assert.deepEqual(lines, ["warning: the role was not checked on one node: wk: connection reset by peer"]);

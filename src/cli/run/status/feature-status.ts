@@ -3,7 +3,7 @@ import type { Deployed } from "../../../model/facts.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import type { Authority } from "../../../operations/certificates/rotation-record.ts";
 import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
-import type { Management } from "../../../operations/managed/running-cluster.ts";
+import type { Management } from "../../../operations/managed/downstream-cluster.ts";
 import type { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import type { Cause } from "../../../operations/observed/platform/types.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";

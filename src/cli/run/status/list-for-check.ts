@@ -1,5 +1,5 @@
 import { failedWith } from "../../../operations/clients/errors.ts";
-import { observeList } from "../../../operations/clients/query-cluster.ts";
+import { observeList } from "../../../operations/observed/object-list.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { StackOutcome } from "../../summary/outcome.ts";
 import { isAvailable } from "../../summary/stack-summary.ts";

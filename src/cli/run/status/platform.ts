@@ -3,7 +3,7 @@
 import { readFile } from "node:fs/promises";
 import type { HealthCheck } from "../../../config/health-check.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../operations/clients/live-cluster.ts";
 import type { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { checkCauses } from "../../../operations/health/check-causes.ts";
@@ -48,7 +48,7 @@ export async function addPlatform(
   const withVolumes = plan ? nodesWithVolumes(plan) : [...deployed.nodes.keys()];
   // `up` reads the state without its secrets.
   const cluster = { ...clusterInState(deployed), talosconfig: () => readFile(summary.talosconfig, "utf8") };
-  const kubectl = answers?.kubectl ?? quickRequests(summary.kubeconfig);
+  const kubectl = answers?.kubectl ?? LiveCluster.atFile(summary.kubeconfig, quick).kubectl;
   const [platform, failed, ofVolumes, ...lost] = await Promise.all([
     observePlatform(kubectl, { ...expected, hasSharedLists: answers !== undefined }, () => secretsOf(stack)),
     checkCauses(summary.kubeconfig, checks, () => secretsOf(stack)),

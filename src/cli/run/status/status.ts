@@ -3,7 +3,7 @@ import { describeCanaries, nodesToCome } from "../../../model/canaries.ts";
 import { storedCheckout } from "../../../model/checkout.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { stopsRun } from "../../../model/verdict.ts";
-import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../operations/clients/live-cluster.ts";
 import { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { describeCondition } from "../../../operations/conditions/conditions.ts";
@@ -26,7 +26,8 @@ import { undeployedWarnings } from "./undeployed.ts";
 /** Runs `status` for one stack: compares it with its stack file, without running the Pulumi program. */
 export async function status(run: StackRun): Promise<void> {
   const { outcome } = run;
-  const answers = new SharedAnswers(quickRequests(clusterFiles(run.context.engine.folders, run.stack).kubeconfig));
+  const { kubeconfig } = clusterFiles(run.context.engine.folders, run.stack);
+  const answers = new SharedAnswers(LiveCluster.atFile(kubeconfig, quick).kubectl);
   const clusterState = await readDeployment(run, answers);
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
   if (clusterState && summary) reportUpgrade(run, summary, clusterState.stack.deployed);

@@ -4,8 +4,8 @@ import type { ClusterCommand } from "../../../cli/context/with-cluster.ts";
 import { resourcesOf } from "../../../cli/state/format.ts";
 import { machineSecretsIn } from "../../../cli/state/key-edits.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { identityIn } from "../../../operations/snapshots/identity.ts";
-import { withClusterAccess } from "../operations/data/context.ts";
 import { erasuresIn, markErasures } from "../operations/data/erasures.ts";
 import { backupsIn, type DataBackups, dataAccess, dataOwner, dataPasswords } from "../operations/data/record.ts";
 import type { DataContext } from "../operations/data/types.ts";
@@ -38,10 +38,11 @@ export async function withDataContext<T>(
   const kubeconfig = await readKubeconfig();
   if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);
   const messages = { progress: log, warn: (message: string): void => log(`warning: ${message}`) };
-  return withClusterAccess(kubeconfig, { ...backups, ...messages, cluster: owner, access, ...passwords }, work);
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return work({ ...backups, ...messages, cluster: owner, access, ...passwords, kubectl });
 }
 
 /** Updates the marks of the PVCs on erased disks, and their record. */
 export function markLostVolumes({ downstream, files }: ClusterCommand, { kubectl, warn }: DataContext): Promise<void> {
-  return markErasures(downstream ? undefined : erasuresIn(files), { withKubectl: (work) => work(kubectl), warn });
+  return markErasures(downstream ? undefined : erasuresIn(files), { kubectl, warn });
 }

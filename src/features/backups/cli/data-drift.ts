@@ -6,8 +6,8 @@ import { orrery } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { observe } from "../../../model/observation.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { readKubeconfig } from "../../../operations/managed/connect.ts";
-import { withClusterAccess } from "../operations/data/context.ts";
 import { changedItems, type ItemChange } from "../operations/data/presence.ts";
 import { commandToRestore, itemId } from "../operations/data/record.ts";
 import { deployedSteps } from "../operations/data/step-record.ts";
@@ -31,7 +31,7 @@ export async function dataDrift(
     const changes = await observe(async () => {
       const own = await readFile(kubeconfig, "utf8");
       const config = downstream ? await readKubeconfig(own, downstream) : own;
-      return withClusterAccess(config, {}, ({ kubectl }) => changedItems(items, present, kubectl));
+      return changedItems(items, present, LiveCluster.at(config).kubectl);
     });
     if (!changes.isKnown) {
       found[downstream ? "unseen" : "failures"].push(`the data of ${cluster} was not compared: ${changes.reason}`);

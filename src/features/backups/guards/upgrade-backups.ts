@@ -8,8 +8,9 @@ import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { readKubeconfig } from "../../../operations/managed/connect.ts";
-import { managementOf, readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { type IdentitySecrets, identityIn } from "../../../operations/snapshots/identity.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
@@ -19,7 +20,6 @@ import type { ChartsPlan } from "../../../program/charts/planned-charts.ts";
 import { isRepair, type Mode } from "../../../program/mode.ts";
 import type { Caller } from "../../../program/options.ts";
 import { backUpItems } from "../operations/data/back-up-items.ts";
-import { withClusterAccess } from "../operations/data/context.ts";
 import { backupsIn, dataAccess, dataOwner, dataPasswords } from "../operations/data/record.ts";
 import type { DataContext } from "../operations/data/types.ts";
 import { earlierPasswordsIn } from "../operations/earlier-keys.ts";
@@ -91,7 +91,7 @@ async function backUp(
   };
   const [own, ownConfig] = [clusterInState(deployed, name), requireCredential(deployed.kubeconfig?.(), "kubeconfig")];
   const kubeconfig = child ? await readKubeconfig(ownConfig, child) : ownConfig;
-  const cluster = child ? await readDownstreamCluster(managementOf(own), child) : own;
+  const cluster = child ? await readDownstreamCluster(new LiveCluster(own), child) : own;
   const rules = { acceptRisks, downstream: child ? { name: child } : undefined };
-  await withClusterAccess(kubeconfig, rest, (context) => backUpItems(cluster, items, context, problems, rules));
+  await backUpItems(cluster, items, { ...rest, kubectl: LiveCluster.at(kubeconfig).kubectl }, problems, rules);
 }

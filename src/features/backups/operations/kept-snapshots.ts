@@ -9,7 +9,7 @@ import { randomUUID } from "node:crypto";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
 import { type Kubectl, readObject } from "../../../operations/clients/kubectl.ts";
-import { quickKubectl } from "../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../operations/clients/live-cluster.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { Store, StoredSnapshot } from "../../../operations/snapshots/store.ts";
 import { copyFromEarlierJob } from "./earlier-job.compat.ts";
@@ -59,7 +59,7 @@ export interface JobAccount {
 }
 
 export function ownJobAccount(kubeconfig: KubeconfigPath): Promise<JobAccount | undefined> {
-  return readJobAccount(quickKubectl(kubeconfig), "default");
+  return readJobAccount(LiveCluster.atFile(kubeconfig, quick).kubectl, "default");
 }
 
 export async function readJobAccount(kubectl: Kubectl, name: string): Promise<JobAccount | undefined> {

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { fieldManager, type Kubectl, listObjects, readObject } from "../../../operations/clients/kubectl.ts";
 import type { CronJobObject, JobObject } from "../../../operations/clients/objects.ts";
-import type { PrivateFolder } from "../../../util/private-folder.ts";
+import { sendObject } from "../../../operations/clients/write-objects.ts";
 import { authorityOfPod } from "./bucket-trust.ts";
 import { endOf, jobFailure } from "./job-result.ts";
 
@@ -18,7 +18,7 @@ export function downstreamJob(cluster: string): string {
   return `etcd-${cluster}`;
 }
 
-interface JobOptions extends Pick<PrivateFolder, "write"> {
+interface JobOptions {
   /** Of the CronJob. @default that for the cluster itself */
   name?: string;
   kubectl: Kubectl;
@@ -32,7 +32,7 @@ interface JobOptions extends Pick<PrivateFolder, "write"> {
  * @throws Error if Kubernetes does not answer
  */
 export async function scheduledJobProblem(options: JobOptions): Promise<string | undefined> {
-  const { name = addon, kubectl, write, timeoutSeconds, log } = options;
+  const { name = addon, kubectl, timeoutSeconds, log } = options;
   const cronJob = await readObject<CronJobObject>(kubectl, "cronjob", name, ...namespace);
   if (!cronJob) return `the CronJob ${addon}/${name} does not exist`;
   const { jobTemplate } = cronJob.spec;
@@ -48,7 +48,7 @@ export async function scheduledJobProblem(options: JobOptions): Promise<string |
   const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: cronJob.metadata.uid, controller: true };
   const metadata = { name: job, namespace: addon, ownerReferences: [owner] };
   const object = { apiVersion: "batch/v1", kind: "Job", metadata, spec: jobTemplate.spec };
-  await kubectl("create", "--filename", await write("job.json", JSON.stringify(object)), fieldManager);
+  await sendObject(kubectl, "create", object, fieldManager);
   return (await jobFailure(kubectl, metadata, timeoutSeconds))?.message;
 }
 

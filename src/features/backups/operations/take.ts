@@ -1,8 +1,7 @@
 /** Takes a snapshot of etcd, with or without a quorum. */
 import { appendFileSync, chmodSync, mkdtempSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { observe } from "../../../model/observation.ts";
-import type { Tools } from "../../../operations/clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../../../operations/clients/talosctl.ts";
 import { hashOf } from "../../../operations/snapshots/snapshot-file.ts";
 
@@ -26,11 +25,12 @@ export async function withQuorum(controlPlanes: NodeAddress[], talosctl: Talosct
 
 /**
  * Copies the database of a member without a quorum, which receives no writes, and adds the checksum that makes it a
- * snapshot. Returns the private file.
+ * snapshot. Returns the file.
  * Source: Talos documentation, "Disaster recovery".
+ * @param parent path of a private folder
  */
-export async function copyDatabase(node: NodeAddress, { talosctl, write }: Tools): Promise<string> {
-  const folder = mkdtempSync(join(dirname(await write("copies", "")), "copy-"));
+export async function copyDatabase(node: NodeAddress, talosctl: Talosctl, parent: string): Promise<string> {
+  const folder = mkdtempSync(join(parent, "copy-"));
   await talosctl.call(node, ["copy", "/var/lib/etcd/member/snap/db", folder], { timeoutSeconds: transferSeconds });
   const file = join(folder, "db");
   chmodSync(file, 0o600);

@@ -1,10 +1,11 @@
 /** Reads which namespaces belong to tenants of Capsule. */
 
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import { explained } from "../../../model/message.ts";
 import { type Observation, observe } from "../../../model/observation.ts";
-import { ClusterTools } from "../../../operations/clients/cluster-tools.ts";
 import { type Kubectl, listObjects } from "../../../operations/clients/kubectl.ts";
-import { inDownstream, managementOf, NoCredentialsError } from "../../../operations/managed/running-cluster.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { NoCredentialsError, reachDownstream } from "../../../operations/managed/downstream-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
 import { belongsToTenant } from "../../backups/operations/data/tenant-key.ts";
@@ -15,8 +16,8 @@ export type TenantReader = (downstream?: string) => Promise<Observation<string[]
 export function tenantReader(name: string, deployed: Deployed, timeoutSeconds: number): TenantReader {
   return (downstream) =>
     observe(() => {
-      const [cluster, signal] = [clusterInState(deployed, name), AbortSignal.timeout(timeoutSeconds * 1000)];
-      const { kubectl } = managementOf(cluster, new ClusterTools(cluster, signal));
+      const signal = AbortSignal.timeout(timeoutSeconds * 1000);
+      const { kubectl } = new LiveCluster(clusterInState(deployed, name), { signal });
       return downstream === undefined
         ? tenantsIn(kubectl)
         : stoppedBy(signal, () => downstreamTenants(kubectl, downstream));
@@ -25,8 +26,9 @@ export function tenantReader(name: string, deployed: Deployed, timeoutSeconds: n
 
 /** A cluster that does not exist yet has no tenants. */
 export function downstreamTenants(management: Kubectl, cluster: string): Promise<string[]> {
-  return inDownstream(management, cluster, tenantsIn).catch((error: unknown) =>
-    error instanceof NoCredentialsError ? [] : Promise.reject(error),
+  return reachDownstream(management, cluster).then(
+    ({ kubectl }) => explained("its Kubernetes API", tenantsIn(kubectl)),
+    (error: unknown) => (error instanceof NoCredentialsError ? [] : Promise.reject(error)),
   );
 }
 

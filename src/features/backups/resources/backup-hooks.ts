@@ -5,11 +5,11 @@ import { orrery } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { WarningLog } from "../../../model/effects.ts";
 import { messageOf } from "../../../model/message.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { changeLog, hookLog, progressLog, resourceHook, whenKnown } from "../../../operations/hooks/hooks.ts";
 import { waitForApi } from "../../../operations/managed/connect.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { StoreAccess } from "../../../operations/snapshots/store.ts";
-import { withClusterAccess } from "../operations/data/context.ts";
 import { release } from "../operations/data/hold.ts";
 import { holdIfDue, holdIfLost, requireCurrentStartEmpty } from "../operations/data/hold-step.ts";
 import { methodOf } from "../operations/data/methods.ts";
@@ -82,7 +82,7 @@ export function backupHooks(
       const rest = { ...backups, ...secrets, earlierPasswords, until, line, progress, warn };
       const own = await whenKnown(kubeconfig);
       const runWith = (config: string, owner: string): Promise<void> =>
-        withClusterAccess(config, { ...rest, cluster: owner }, (context) => run(next, last, context));
+        run(next, last, { ...rest, cluster: owner, kubectl: LiveCluster.at(config).kubectl });
       try {
         if (!downstream) return await runWith(own, cluster);
         const config = await waitForApi(own, downstream.name);

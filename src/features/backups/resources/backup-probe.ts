@@ -2,9 +2,9 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { whenRegistered } from "../../../operations/hooks/hooks.ts";
 import { readKubeconfig } from "../../../operations/managed/connect.ts";
-import { withClusterAccess } from "../operations/data/context.ts";
 import { keepGoodBackups } from "../operations/data/doubt.ts";
 import { unreadableItems } from "../operations/data/hold-step.ts";
 import { methodOf } from "../operations/data/methods.ts";
@@ -32,7 +32,7 @@ export async function failingRestores(
   if (!known) return [];
   const { backups, scheduled = { items: [] } } = args;
   const next = { items: backups.items, clusterUid: known.uid };
-  return withClusterAccess(known.kubeconfig, known.context, (context) => unreadableItems(next, scheduled, context));
+  return unreadableItems(next, scheduled, { ...known.context, kubectl: LiveCluster.at(known.kubeconfig).kubectl });
 }
 
 /** Keeps the last good backups of the emptied volumes among those that an earlier run has scheduled in this cluster. */
@@ -51,10 +51,8 @@ export async function keepScheduledBackups(
   await keepGoodBackups(items, {
     stack: downstream ? `${pulumi.getStack()}/${downstream.name}` : pulumi.getStack(),
     pointsOf: (item) => methodOf(item).list(item, { ...known.context, kubectl }),
-    async withKubectl(work) {
-      const own = downstream ? await readKubeconfig(known.kubeconfig, downstream.name) : known.kubeconfig;
-      await withClusterAccess(own, {}, (access) => work(access.kubectl));
-    },
+    reach: async () =>
+      LiveCluster.at(downstream ? await readKubeconfig(known.kubeconfig, downstream.name) : known.kubeconfig),
     warn: warningLog(downstream),
   });
 }

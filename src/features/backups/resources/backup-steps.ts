@@ -6,12 +6,12 @@ import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../../config/command-name.ts";
 import { bestEffort, observe } from "../../../model/observation.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import type { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { hookLog, whenRegistered } from "../../../operations/hooks/hooks.ts";
 import { readKubeconfig } from "../../../operations/managed/connect.ts";
 import { sha256 } from "../../../util/checksums.ts";
-import { withClusterAccess } from "../operations/data/context.ts";
 import { awaitedItems, presentItems } from "../operations/data/presence.ts";
 import { itemId } from "../operations/data/record.ts";
 import { missingItems, type StepEnvironment, type StepRecord } from "../operations/data/step-record.ts";
@@ -171,10 +171,8 @@ export class BackupSteps {
       const waits = this.platform.awaitsItems && uid !== scheduled?.clusterUid && !pulumi.runtime.isDryRun();
       const awaited = items.filter((item) => this.args.hasGitApps || canBeCreatedBy(this.args.addons, item));
       const found = await observe(async () => {
-        const own = downstream ? await readKubeconfig(config, downstream.name) : config;
-        return withClusterAccess(own, {}, ({ kubectl }) =>
-          waits ? awaitedItems(items, kubectl, hookLog("info"), awaited) : presentItems(items, kubectl),
-        );
+        const { kubectl } = LiveCluster.at(downstream ? await readKubeconfig(config, downstream.name) : config);
+        return waits ? awaitedItems(items, kubectl, hookLog("info"), awaited) : presentItems(items, kubectl);
       });
       if (!found.isKnown) {
         warn(`cannot list the data to back up: ${found.reason}`, { reason: "pending-backup" });

@@ -7,7 +7,7 @@ import type { ClusterSummary } from "../../../cli/summary/stack-summary.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { downstreamRollout, type RolloutSource } from "../../../config/rollout.ts";
 import { messageOf } from "../../../model/message.ts";
-import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../operations/clients/live-cluster.ts";
 import { stateOf } from "../../../operations/managed/machine-states.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
 import { advanceDeletions } from "../operations/worker-drains.ts";
@@ -18,7 +18,7 @@ export async function settleKeptMachines(
   { downstream, kubeconfig }: Pick<ClusterSummary, "downstream" | "kubeconfig">,
   config: RolloutSource,
 ): Promise<string[]> {
-  const kubectl = quickRequests(kubeconfig);
+  const { kubectl } = LiveCluster.atFile(kubeconfig, quick);
   const warnings: string[] = [];
   for (const entry of downstream) {
     const drains = { ...downstreamRollout(config, entry.name), log: (text: string) => void warnings.push(text) };

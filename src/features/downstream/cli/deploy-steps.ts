@@ -9,8 +9,8 @@ import { type ExportedState, resourcesOf } from "../../../cli/state/format.ts";
 import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { revealed } from "../../../model/secret-marks.ts";
-import { describeWait } from "../operations/control-plane-waits.ts";
-import { waitsIn } from "../operations/rollout-steps.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
 import { savedKeys } from "../operations/saved-keys.ts";
 import { repositoryObjects } from "../resources/cluster-plan.ts";
 import { hasOtherWriters } from "../resources/rollout-strategy.ts";
@@ -51,7 +51,7 @@ async function waitingChanges(
     ? textOf(clusterFiles(folders, name).kubeconfig)
     : (await stack.outputs()).kubeconfig;
   if (typeof kubeconfig !== "string") return undefined;
-  const waits = await observe(() => waitsIn(kubeconfig, Object.keys(downstream.clusters)));
+  const waits = await observe(() => readWaits(LiveCluster.at(kubeconfig).kubectl, Object.keys(downstream.clusters)));
   return waits.isKnown ? waits.value.map((wait) => describeWait(name, wait)) : undefined;
 }
 

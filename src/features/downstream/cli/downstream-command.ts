@@ -6,7 +6,8 @@ import { RefusedError } from "../../../cli/conditions/condition-reader.ts";
 import type { DownstreamName } from "../../../cli/project/downstream-names.ts";
 import { messageOf } from "../../../model/message.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
-import { managementOf, readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
 import { Store } from "../../../operations/snapshots/store.ts";
 import { backupsIn } from "../../backups/operations/data/record.ts";
 import { downstreamJob } from "../../backups/operations/scheduled-job.ts";
@@ -31,7 +32,7 @@ export async function downstreamCommand(
   action = "always",
 ): Promise<ClusterCommand | undefined> {
   const { stack, cluster: own } = name;
-  const management = managementOf(parent.cluster);
+  const management = new LiveCluster(parent.cluster);
   const clusters = await readClusters(management.kubectl).catch((error: unknown) => {
     throw new Error(`cannot reach ${own} without its management cluster ${stack}: ${messageOf(error)}`);
   });

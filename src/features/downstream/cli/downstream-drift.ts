@@ -3,11 +3,11 @@ import { orrery } from "../../../config/command-name.ts";
 import type { DownstreamConfig } from "../../../config/index.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { observe } from "../../../model/observation.ts";
+import { LiveCluster, quick } from "../../../operations/clients/live-cluster.ts";
 import { readDownstreamMachines } from "../../../operations/managed/machine-states.ts";
 import { describeMachines } from "../../../operations/managed/machines.ts";
 import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
-import { quickManagement } from "../operations/quick-access.ts";
 
 const wayOut = "see docs/downstream-clusters.md#a-control-plane-node-is-lost";
 
@@ -17,7 +17,7 @@ export async function downstreamPauses(
   stack: string,
   listed: readonly string[] = [],
 ): Promise<{ drift: string[]; failures: string[] }> {
-  const { kubectl } = quickManagement("", kubeconfig);
+  const { kubectl } = LiveCluster.atFile(kubeconfig, quick);
   const [clusters, waits] = await Promise.all([
     observe(() => readClusters(kubectl)),
     observe(() => readWaits(kubectl, listed)),

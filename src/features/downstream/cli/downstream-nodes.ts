@@ -17,10 +17,10 @@ import {
   type Management,
   readCredentials,
   readDownstreamCluster,
-} from "../../../operations/managed/running-cluster.ts";
+} from "../../../operations/managed/downstream-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";
-import { withPrivateFolder } from "../../../util/private-folder.ts";
+import { withPrivateFile } from "../../../util/private-folder.ts";
 import { backupStatus, backupWarning } from "../../backups/cli/backup-status.ts";
 import { dataStatus, listedItems, objectStatus } from "../../backups/cli/data-status.ts";
 import { gapsIn, missingText, nextEdit } from "../../backups/cli/uncovered.ts";
@@ -130,8 +130,7 @@ async function withAccess<T>(
   name: string,
   read: (kubeconfig: KubeconfigPath) => Promise<T>,
 ): Promise<T> {
-  const kubeconfig = await readCredentials(kubectl, name, "kubeconfig");
-  return withPrivateFolder(async ({ write }) => read(await write("kubeconfig", kubeconfig)));
+  return withPrivateFile("kubeconfig", await readCredentials(kubectl, name, "kubeconfig"), read);
 }
 
 async function readInside(management: Management, name: string): Promise<Inside> {

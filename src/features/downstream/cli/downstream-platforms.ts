@@ -13,10 +13,10 @@ import { downstreamRollout } from "../../../config/rollout.ts";
 import { requireCredential } from "../../../model/credentials.ts";
 import { messageOf } from "../../../model/message.ts";
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
-import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../operations/clients/live-cluster.ts";
 import { SharedAnswers } from "../../../operations/clients/shared-answers.ts";
 import { checkCauses } from "../../../operations/health/check-causes.ts";
-import { readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
 import { observePlatform, unknownPlatform } from "../../../operations/observed/platform/read.ts";
 import { readTalosCauses, withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
 import type { ExpectedAddon, PlatformHealth } from "../../../operations/observed/platform/types.ts";
@@ -54,7 +54,7 @@ export async function addDownstreamPlatforms(
     return withPrivateFolder(async ({ write }) => {
       const cluster = await readDownstreamCluster(quickManagement(summary.release.talos, summary.kubeconfig), name);
       const file = await write("kubeconfig", requireCredential(await cluster.storedKubeconfig?.(), "kubeconfig"));
-      const answers = new SharedAnswers(quickRequests(file));
+      const answers = new SharedAnswers(LiveCluster.atFile(file, quick).kubectl);
       const backups = {
         cluster: fullName({ stack: run.stack, cluster: name }),
         items: downstream?.clusters.find((each) => each.name === name)?.backups?.items,

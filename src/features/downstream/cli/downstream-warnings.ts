@@ -9,8 +9,8 @@ import { cli, stackFileCommand } from "../../../config/command-name.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
-import { observeList } from "../../../operations/clients/query-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
+import { observeApplications } from "../operations/quick-access.ts";
 
 /** Reports clusters without machines. @param delivery tool that applies their objects */
 export function machineWarnings(
@@ -58,7 +58,7 @@ export async function readFolderWarnings(
   paths: readonly string[],
 ): Promise<string[]> {
   if (paths.length === 0) return [];
-  const list = await observeList(kubeconfig, "applications.argoproj.io", "--namespace", "argocd");
+  const list = await observeApplications(kubeconfig);
   if (list.isKnown) return folderWarnings(management, list.value, paths);
   if (failedWith(list.reason, "missing-type")) return [];
   return [`cannot check whether Argo CD finds the files in the repository: ${foreignText().line(list.reason)}`];

@@ -2,12 +2,11 @@
 import { type ClusterCommand, withStoredCluster } from "../../../cli/context/with-cluster.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { observe } from "../../../model/observation.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import { managementOf } from "../../../operations/managed/running-cluster.ts";
 import type { Session } from "../../backups/cli/recover/session.ts";
 import type { EtcdRestore, Recovering, RestoredEtcd } from "../../backups/cli/recovering.ts";
 import type { DataReport } from "../../backups/cli/recovery-file/records.ts";
-import { withClusterAccess } from "../../backups/operations/data/context.ts";
 import { Restore } from "../../backups/operations/restore/restore.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
 import { pauseInSnapshot } from "../operations/paused-snapshot.ts";
@@ -23,7 +22,7 @@ export default {
   },
   async managedClusters({ stored }, kubeconfig) {
     if (!stored?.hasDownstream) return [];
-    return [...(await withClusterAccess(kubeconfig, {}, ({ kubectl }) => readClusters(kubectl))).keys()];
+    return [...(await readClusters(LiveCluster.at(kubeconfig).kubectl)).keys()];
   },
   restoreEtcd,
   beforeDeploy: requireResumed,
@@ -53,7 +52,7 @@ async function restoreEtcd(
 /** A refresh would take the objects with which `resume` adopts the VMs out of the state. An earlier run can have paused. */
 async function requireResumed({ request, terminal }: Session, stack: string): Promise<void> {
   const clusters = await withStoredCluster(stack, request, terminal, async ({ clusterState, cluster }) =>
-    clusterState.stored?.hasDownstream ? readClusters(managementOf(cluster).kubectl) : undefined,
+    clusterState.stored?.hasDownstream ? readClusters(new LiveCluster(cluster).kubectl) : undefined,
   );
   const texts = [...(clusters ?? [])].flatMap(([name, object]) =>
     pauseOf(object) === "management-restore" ? describePause(stack, name, "management-restore") : [],
@@ -66,7 +65,7 @@ async function withoutEtcd({ request, terminal }: Session, stack: string): Promi
   const read = () =>
     withStoredCluster(stack, request, terminal, async ({ clusterState, cluster }) => {
       if (!clusterState.stored?.hasDownstream) return [];
-      const { kubectl } = managementOf(cluster);
+      const { kubectl } = new LiveCluster(cluster);
       const describe = async (name: string): Promise<DataReport["missing"]> => {
         if ((await machinesOf(kubectl, name)).some(({ controlPlane, node }) => controlPlane && node)) return [];
         const next = orrery(`restore ${stack}/${name} --from latest --key <file>`);

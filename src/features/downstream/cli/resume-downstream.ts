@@ -10,7 +10,7 @@ import { checkStackFiles } from "../../../config/load.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chainOf } from "../../../model/urn.ts";
-import { managementOf } from "../../../operations/managed/running-cluster.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { type Resumed, Resumption } from "../operations/resumption.ts";
 
@@ -45,7 +45,7 @@ export function resumptionOf(found: ClusterCommand, timeoutSeconds: number): Res
       ({ inputs: { apiVersion, kind, metadata, spec } = {} }) =>
         ({ apiVersion, kind, metadata, spec }) as KubernetesObject,
     );
-  const management = downstream?.management ?? managementOf(cluster);
+  const management = downstream?.management ?? new LiveCluster(cluster);
   return new Resumption({
     stack: clusterState.stack.name,
     management,

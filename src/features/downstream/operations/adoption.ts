@@ -7,7 +7,7 @@ import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listObjects, readObject } from "../../../operations/clients/kubectl.ts";
 import type { NamespacedObject } from "../../../operations/clients/objects.ts";
 import { machineOf } from "../../../operations/managed/machines.ts";
-import { withPrivateFolder } from "../../../util/private-folder.ts";
+import { withPrivateFile } from "../../../util/private-folder.ts";
 import { isPool } from "../plan/machine-groups.ts";
 import {
   addressObjects,
@@ -202,9 +202,7 @@ export class Adoption {
     return this.send(object, "create", fieldManager);
   }
 
-  private send(object: object, ...args: string[]): Promise<void> {
-    return withPrivateFolder(async ({ write }) => {
-      await this.kubectl(...args, "--filename", await write("object.json", JSON.stringify(object)));
-    });
+  private async send(object: object, ...args: string[]): Promise<void> {
+    await withPrivateFile("object.json", JSON.stringify(object), (file) => this.kubectl(...args, "--filename", file));
   }
 }

@@ -15,8 +15,8 @@ import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { withCauses } from "../../../operations/health/wait-causes.ts";
+import type { Management } from "../../../operations/managed/downstream-cluster.ts";
 import { describeMachines, type Machine, machinesOf } from "../../../operations/managed/machines.ts";
-import type { Management } from "../../../operations/managed/running-cluster.ts";
 import { requireWithin, tryUntil } from "../../../util/wait.ts";
 import { ControlPlaneSteps, isMemberOf, type RolloutSettings, type StepOptions } from "./control-plane-steps.ts";
 import {

@@ -1,21 +1,17 @@
 /** The steps of a rollout inside a downstream cluster, with the operations of all other clusters. */
 
 import { observe } from "../../../model/observation.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import { type GateNode, queryControlPlanes } from "../../../operations/clients/cluster-nodes.ts";
-import {
-  ClusterTools,
-  type OperationOptions,
-  type RunningCluster,
-  type Tools,
-  withoutLock,
-} from "../../../operations/clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../../../operations/clients/live-cluster.ts";
+import { type OperationOptions, withoutLock } from "../../../operations/clients/operation.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import type { EtcdMember } from "../../../operations/clients/talosctl.ts";
 import { readEtcdHealth } from "../../../operations/health/health.ts";
 import { nodeReasons } from "../../../operations/health/node-health.ts";
 import { withCauses } from "../../../operations/health/wait-causes.ts";
+import { downstreamCluster, type Management } from "../../../operations/managed/downstream-cluster.ts";
 import type { Machine } from "../../../operations/managed/machines.ts";
-import { downstreamCluster, type Management } from "../../../operations/managed/running-cluster.ts";
 import { Removal } from "../../../operations/nodes/removal.ts";
 import { diagnoseNodes } from "../../../operations/observed/node-causes.ts";
 import { requireWithin, tryUntil, type Unmet } from "../../../util/wait.ts";
@@ -52,36 +48,38 @@ export class ControlPlaneSteps {
   }
 
   /** Returns whether this computer reaches the Talos API of any of the machines. */
-  reaches(machines: readonly Machine[]): Promise<boolean> {
-    return this.use(machines, async ({ talosctl }) => {
-      const answers = await Promise.all(nodesOf(machines).map((node) => observe(() => talosctl.machineStatus(node))));
-      return answers.some(({ isKnown }) => isKnown);
-    });
+  async reaches(machines: readonly Machine[]): Promise<boolean> {
+    const { talosctl } = await this.connect(machines);
+    const answers = await Promise.all(nodesOf(machines).map((node) => observe(() => talosctl.machineStatus(node))));
+    return answers.some(({ isKnown }) => isKnown);
   }
 
   /** Returns the machines that have no healthy member of etcd. */
   async withoutEtcd<M extends Machine>(machines: readonly M[]): Promise<M[]> {
-    const etcd = await this.use(machines, ({ talosctl }) => readEtcdHealth(nodesOf(machines), talosctl));
+    const { talosctl } = await this.connect(machines);
+    const etcd = await readEtcdHealth(nodesOf(machines), talosctl);
     return machines.filter(({ address }) => !etcd.some(({ node, healthy }) => healthy && node.address === address));
   }
 
   /** @throws Error if no machine can list them */
-  members(machines: readonly Machine[]): Promise<EtcdMember[]> {
-    return this.use(machines, ({ talosctl }) =>
-      queryControlPlanes(nodesOf(machines), (node) => talosctl.etcdMembers(node)),
-    );
+  async members(machines: readonly Machine[]): Promise<EtcdMember[]> {
+    const { talosctl } = await this.connect(machines);
+    return queryControlPlanes(nodesOf(machines), (node) => talosctl.etcdMembers(node));
   }
 
   /** The health gate: returns why a control plane does not work after the timeout, including its own API server. */
-  gate(machine: Machine, all: readonly Machine[]): Promise<string[]> {
+  async gate(machine: Machine, all: readonly Machine[]): Promise<string[]> {
     const { healthTimeoutSeconds, progress } = this.options;
     const [node] = nodesOf([machine]);
-    return this.use(all, ({ talosctl, kubectl }) => {
-      const check = async (): Promise<Unmet[]> =>
-        node ? nodeReasons(node, talosctl, await kubectl()) : [`${machine.name} has no address`];
-      const poll = withCauses(() => diagnoseNodes(nodesOf([machine]), talosctl, talosctlOf(this.name)), check);
-      return tryUntil(reporting(`waiting for ${machine.name}`, progress, poll), healthTimeoutSeconds);
-    });
+    const { talosctl, kubernetes, kubeconfig } = await this.connect(all);
+    const check = async (): Promise<Unmet[]> => {
+      if (!node) return [`${machine.name} has no address`];
+      // Without this, a Talos API that is down would look like a failure of Kubernetes.
+      await kubeconfig();
+      return nodeReasons(node, talosctl, kubernetes);
+    };
+    const poll = withCauses(() => diagnoseNodes(nodesOf([machine]), talosctl, talosctlOf(this.name)), check);
+    return tryUntil(reporting(`waiting for ${machine.name}`, progress, poll), healthTimeoutSeconds);
   }
 
   /**
@@ -104,14 +102,13 @@ export class ControlPlaneSteps {
   }
 
   /** Removes a member that has never started. It has no name, and keeps etcd from accepting another learner. */
-  removeRemains(machine: Machine, staying: readonly Machine[]): Promise<void> {
-    return this.use(staying, ({ talosctl }) =>
-      requireWithin(this.options.healthTimeoutSeconds, () =>
-        queryControlPlanes(nodesOf(staying), async (witness) => {
-          for (const member of await talosctl.etcdMembers(witness))
-            if (isMemberOf(machine, member)) await talosctl.removeEtcdMember(witness, member.id);
-        }),
-      ),
+  async removeRemains(machine: Machine, staying: readonly Machine[]): Promise<void> {
+    const { talosctl } = await this.connect(staying);
+    await requireWithin(this.options.healthTimeoutSeconds, () =>
+      queryControlPlanes(nodesOf(staying), async (witness) => {
+        for (const member of await talosctl.etcdMembers(witness))
+          if (isMemberOf(machine, member)) await talosctl.removeEtcdMember(witness, member.id);
+      }),
     );
   }
 
@@ -119,8 +116,8 @@ export class ControlPlaneSteps {
     return downstreamCluster(this.management, this.name, nodesOf(machines));
   }
 
-  private use<T>(machines: readonly Machine[], work: (tools: Tools) => Promise<T>): Promise<T> {
-    return new ClusterTools(this.clusterOf(machines)).use(work);
+  private connect(machines: readonly Machine[]): Promise<Tools> {
+    return new LiveCluster(this.clusterOf(machines)).connect();
   }
 }
 

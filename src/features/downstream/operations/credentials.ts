@@ -1,7 +1,7 @@
 import { parseDocument } from "yaml";
-import type { KubeconfigPath, KubeconfigText } from "../../../model/kubeconfig.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
-import { type Kubectl, kubectlFor } from "../../../operations/clients/kubectl.ts";
+import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import type { NamespacedObject } from "../../../operations/clients/objects.ts";
 
 interface Access {
@@ -17,12 +17,8 @@ interface List {
 /**
  * Reads the credentials of all clusters of Cluster API from a management cluster, including those of tenants.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos: the Secret `<cluster>-talosconfig`.
- * @param path of the management cluster's kubeconfig
  */
-export async function readChildren(
-  path: KubeconfigPath,
-  kubectl: Kubectl = kubectlFor(path),
-): Promise<{ found: Access[]; problems: string[] }> {
+export async function readChildren(kubectl: Kubectl): Promise<{ found: Access[]; problems: string[] }> {
   const get = async (...args: string[]) => JSON.parse(await kubectl("get", ...args, "--output", "json"));
   const { items }: List = await get("clusters.cluster.x-k8s.io", "--all-namespaces");
   const found: Access[] = [];

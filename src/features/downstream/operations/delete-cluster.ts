@@ -4,10 +4,9 @@
  */
 import { cli } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
-import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
-import { type Kubectl, watch, watchSeconds, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { type Kubectl, watch, watchSeconds } from "../../../operations/clients/kubectl.ts";
 import { describeMachines, machinesOf } from "../../../operations/managed/machines.ts";
 import { abandon } from "./control-planes.ts";
 import { describePause, readPause } from "./pause.ts";
@@ -18,16 +17,6 @@ interface DeletionOptions {
   type?: string;
   timeoutSeconds: number;
   report: (message: string) => void;
-}
-
-/** Returns the functions below for a management cluster. @param purpose begins their error messages */
-export function clusterRemoval(kubeconfig: KubeconfigText, purpose: string) {
-  return {
-    deleteCluster: (options: DeletionOptions) =>
-      withKubectl(kubeconfig, purpose, (kubectl) => deleteCluster(kubectl, options)),
-    pauseProblem: (name: string) => withKubectl(kubeconfig, purpose, (kubectl) => pauseProblem(kubectl, name)),
-    namespaceProblem: (name: string) => withKubectl(kubeconfig, purpose, (kubectl) => namespaceProblem(kubectl, name)),
-  };
 }
 
 /**
@@ -63,7 +52,7 @@ export async function deleteCluster(
 }
 
 /** Cluster API does not delete a paused cluster, and a requested deletion cannot be taken back. */
-async function pauseProblem(kubectl: Kubectl, name: string): Promise<string | undefined> {
+export async function pauseProblem(kubectl: Kubectl, name: string): Promise<string | undefined> {
   const cause = await readPause(kubectl, name);
   return cause && describePause(hintedStack(), name, cause);
 }

@@ -1,26 +1,29 @@
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { listObjects, listType } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+
+const limit = { seconds: 300 };
 
 /** @throws Error if Kubernetes does not answer */
 export function downstreamSecrets(cluster: RunningCluster): Promise<KubernetesObject[]> {
-  return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
-    listObjects<KubernetesObject>((await kubectl()).kubectl, "secrets", "--all-namespaces", "--selector", clusterLabel),
+  return listObjects(
+    new LiveCluster(cluster, limit).kubectl,
+    "secrets",
+    "--all-namespaces",
+    "--selector",
+    clusterLabel,
   );
 }
 
 /** @throws Error if Kubernetes does not answer */
 export function pushSecrets(cluster: RunningCluster): Promise<KubernetesObject[]> {
-  return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
-    listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),
-  );
+  return listType(new LiveCluster(cluster, limit).kubectl, "pushsecrets.external-secrets.io");
 }
 
 /** @throws Error if Kubernetes does not answer */
 export function talosControlPlanes(cluster: RunningCluster): Promise<KubernetesObject[]> {
-  return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
-    listType<KubernetesObject>((await kubectl()).kubectl, resourceTypes.controlPlane),
-  );
+  return listType(new LiveCluster(cluster, limit).kubectl, resourceTypes.controlPlane);
 }

@@ -1,11 +1,11 @@
 /** Starts the downstream machines of a management cluster, and waits until their clusters are healthy. */
 
+import { explained } from "../../../model/message.ts";
 import { bestEffort } from "../../../model/observation.ts";
-import { withKubectl } from "../../../operations/clients/kubectl.ts";
-import { KubernetesNodes } from "../../../operations/clients/kubernetes-nodes.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { withCauses } from "../../../operations/health/wait-causes.ts";
-import { managementOf, readCredentials } from "../../../operations/managed/running-cluster.ts";
+import { reachDownstream } from "../../../operations/managed/downstream-cluster.ts";
 import { gapIn, isSameVm } from "../../../proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { requireWithin, tryUntil } from "../../../util/wait.ts";
@@ -92,15 +92,13 @@ export class DownstreamStart {
   private async waitFor(cluster: string, machines: ManagedMachine[]): Promise<void> {
     const { progress } = this.hosted;
     const { healthTimeoutSeconds } = this.hosted.management?.rolloutOf?.(cluster) ?? this.hosted;
-    const management = managementOf(this.hosted.cluster);
+    const management = new LiveCluster(this.hosted.cluster);
     const diagnose = () => diagnoseMachines(management.kubectl, cluster);
     const check = withCauses(diagnose, async () => {
       const { guests } = await this.inventory();
       const wanted = machines.filter(({ vm }) => guests.some((guest) => isSameVm(guest, vm))).length;
-      const kubeconfig = await readCredentials(management.kubectl, cluster, "kubeconfig");
-      const nodes = await withKubectl(kubeconfig, "cannot read its nodes", (kubectl) =>
-        new KubernetesNodes(kubectl).nodes(),
-      );
+      const { kubernetes } = await reachDownstream(management.kubectl, cluster);
+      const nodes = await explained("cannot read its nodes", kubernetes.nodes());
       const ready = nodes.filter((node) => node.ready && !node.cordonedByTalos).length;
       return ready >= wanted ? [] : [`${ready} of ${wanted} nodes are ready`];
     });

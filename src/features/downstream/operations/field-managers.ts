@@ -9,9 +9,12 @@
  */
 
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { listObjects, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { listObjects } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import type { NamespacedObject } from "../../../operations/clients/objects.ts";
+import { withPrivateFile } from "../../../util/private-folder.ts";
 
 /** Prefixes of the field managers' names. */
 export const fieldManagers = { pulumi: "pulumi-kubernetes", crossplane: "provider-kubernetes/" } as const;
@@ -22,7 +25,8 @@ export async function releaseFields(
   { from, to }: { from: string; to: string },
   kubeconfig: KubeconfigText,
 ): Promise<void> {
-  await withKubectl(kubeconfig, `fields of the cluster ${cluster}`, async (kubectl, write) => {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const release = async (): Promise<void> => {
     for (const type of [resourceTypes.cluster, resourceTypes.deployment]) {
       const objects = await listObjects<NamespacedObject>(
         kubectl,
@@ -36,11 +40,14 @@ export async function releaseFields(
         const owners = applied.map(({ manager }) => manager);
         if (!owners.some((manager) => manager.startsWith(to))) continue;
         const { name, namespace } = metadata;
-        const file = await write("nothing.json", JSON.stringify({ apiVersion, kind, metadata: { name, namespace } }));
+        const nothing = JSON.stringify({ apiVersion, kind, metadata: { name, namespace } });
         for (const manager of owners.filter((owner) => owner.startsWith(from))) {
-          await kubectl("apply", "--server-side", `--field-manager=${manager}`, "--filename", file);
+          await withPrivateFile("nothing.json", nothing, (file) =>
+            kubectl("apply", "--server-side", `--field-manager=${manager}`, "--filename", file),
+          );
         }
       }
     }
-  });
+  };
+  await explained(`fields of the cluster ${cluster}`, release());
 }

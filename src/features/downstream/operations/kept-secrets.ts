@@ -6,8 +6,10 @@ import { createHash } from "node:crypto";
 import { downstreamCli } from "../../../config/command-name.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { type SecretContent, textsIn } from "../../../operations/addons/key-records.ts";
-import { readObject, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { readObject } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 
 export function replacementSteps(cluster: string, { name, namespace }: ExpectedSecret): string {
   // OpenBAO, Grafana and Zitadel only read it at their first start. The Secret can be the last copy of the valid one.
@@ -41,8 +43,7 @@ async function read(
   kubeconfig: KubeconfigText,
   { name, namespace }: { name: string; namespace: string },
 ): Promise<Record<string, string>> {
-  const found = await withKubectl(kubeconfig, `cannot read the Secret ${namespace}/${name}`, (kubectl) =>
-    readObject(kubectl, "secret", name, "--namespace", namespace),
-  );
+  const request = readObject(LiveCluster.at(kubeconfig).kubectl, "secret", name, "--namespace", namespace);
+  const found = await explained(`cannot read the Secret ${namespace}/${name}`, request);
   return textsIn((found ?? {}) as SecretContent);
 }

@@ -8,13 +8,14 @@ import { cli, downstreamCli } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { rolloutSetting } from "../../../config/rollout.ts";
 import { textsOf } from "../../../model/findings.ts";
+import { explained } from "../../../model/message.ts";
 import type { Observation } from "../../../model/observation.ts";
 import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { volumeLoss } from "../../../operations/guards/volume-loss.ts";
+import { reachDownstream } from "../../../operations/managed/downstream-cluster.ts";
 import { deleteAnnotation, type Machine, machineEntry } from "../../../operations/managed/machines.ts";
-import { inDownstream } from "../../../operations/managed/running-cluster.ts";
 import { readDrainPolicy } from "../../../operations/observed/storage/longhorn-drain.ts";
 import { type NodeVolumes, readVolumeCopies } from "../../../operations/observed/storage/volume-copies.ts";
 import { longhornDriver } from "../../../operations/observed/storage/volume-longhorn.ts";
@@ -47,11 +48,14 @@ export interface DownstreamVolumes extends NodeVolumes {
 }
 
 export async function readDownstreamVolumes(management: Kubectl, cluster: string): Promise<DownstreamVolumes> {
-  return inDownstream(management, cluster, async (kubectl) => {
-    const copies = await readVolumeCopies(kubectl);
-    if (!copies.holdings.some(({ driver }) => driver === longhornDriver)) return { ...copies, blocksDrains: false };
-    return { ...copies, blocksDrains: (await readDrainPolicy(kubectl)).startsWith("block-") };
-  });
+  const { kubectl } = await reachDownstream(management, cluster);
+  return explained("its Kubernetes API", readVolumes(kubectl));
+}
+
+async function readVolumes(kubectl: Kubectl): Promise<DownstreamVolumes> {
+  const copies = await readVolumeCopies(kubectl);
+  if (!copies.holdings.some(({ driver }) => driver === longhornDriver)) return { ...copies, blocksDrains: false };
+  return { ...copies, blocksDrains: (await readDrainPolicy(kubectl)).startsWith("block-") };
 }
 
 export function describeMachineDeletion(cluster: string, { machines, surplus, cause }: MachineDeletion): string {

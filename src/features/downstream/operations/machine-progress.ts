@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { observe } from "../../../model/observation.ts";
 import { encodeDone } from "../../../model/reports.ts";
-import { withKubectl } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { summarize } from "../../../operations/clients/progress.ts";
 import { withCauses } from "../../../operations/health/wait-causes.ts";
 import { describeMachines, machinesOf } from "../../../operations/managed/machines.ts";
@@ -30,13 +30,14 @@ export async function reportMachines(
   warn: (text: string) => void = () => {},
   drains?: ReplaceRequest["drains"],
 ): Promise<void> {
+  const { kubectl } = LiveCluster.at(kubeconfig);
   const done = new AbortController();
   const end = (): void => done.abort();
   work.then(end, end);
   const signal = AbortSignal.any([done.signal, stopSignal() ?? done.signal]);
   const sightings = new Map<string, number>();
   const diagnose = async (): Promise<NodeCause[]> => {
-    const causes = await withKubectl(kubeconfig, cluster, (kubectl) => diagnoseMachines(kubectl, cluster));
+    const causes = await diagnoseMachines(kubectl, cluster);
     for (const cause of causes.filter(isFault)) {
       const key = `${cause.node} ${cause.kind}`;
       sightings.set(key, (sightings.get(key) ?? 0) + 1);
@@ -48,15 +49,11 @@ export async function reportMachines(
   let isReady = false;
   const poll = withCauses(diagnose, async () => {
     // After a failed request, nothing is reported or released until the next poll.
-    const seen = await observe(() => withKubectl(kubeconfig, cluster, (kubectl) => machinesOf(kubectl, cluster)));
+    const seen = await observe(() => machinesOf(kubectl, cluster));
     const machines = seen.isKnown ? seen.value : [];
     isReady = machines.length > 0 && machines.every(({ ready }) => ready);
     if (machines.some(({ deleting }) => deleting)) {
-      const refusals = await observe(() =>
-        withKubectl(kubeconfig, cluster, (kubectl) =>
-          advanceDeletions(kubectl, machines, drains && { ...drains, log: warn }),
-        ),
-      );
+      const refusals = await observe(() => advanceDeletions(kubectl, machines, drains && { ...drains, log: warn }));
       const texts = refusals.isKnown ? refusals.value : [];
       for (const text of texts.filter((each) => !sightings.has(each) && !signal.aborted)) {
         sightings.set(text, 1);

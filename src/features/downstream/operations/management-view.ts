@@ -1,11 +1,11 @@
 /** Reads downstream clusters for guards, through their management cluster. */
 
-import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { type Kubectl, listType, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { explained } from "../../../model/message.ts";
+import { type Kubectl, listType } from "../../../operations/clients/kubectl.ts";
 import { type Budget, lastingBudgets } from "../../../operations/gate/blocking-budgets.ts";
+import { reachDownstream } from "../../../operations/managed/downstream-cluster.ts";
 import type { Machine } from "../../../operations/managed/machines.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import { inDownstream } from "../../../operations/managed/running-cluster.ts";
 import { type DownstreamVolumes, readDownstreamVolumes } from "./machine-loss.ts";
 
 export interface ManagementView {
@@ -21,17 +21,9 @@ export function managementView(kubectl: Kubectl): ManagementView {
   return {
     list: (type) => listType(kubectl, type),
     machines: (cluster) => machinesOf(kubectl, cluster),
-    budgets: (cluster) => inDownstream(kubectl, cluster, (inside) => lastingBudgets(inside)),
+    budgets: async (cluster) =>
+      explained("its Kubernetes API", lastingBudgets((await reachDownstream(kubectl, cluster)).kubectl)),
     stayingMachines: async (cluster) => (await machinesOf(kubectl, cluster)).filter(({ deleting }) => !deleting),
     volumes: (cluster) => readDownstreamVolumes(kubectl, cluster),
   };
-}
-
-/** @param purpose beginning of errors */
-export function withManagementView<T>(
-  kubeconfig: KubeconfigText,
-  purpose: string,
-  read: (view: ManagementView) => Promise<T>,
-): Promise<T> {
-  return withKubectl(kubeconfig, purpose, (kubectl) => read(managementView(kubectl)));
 }

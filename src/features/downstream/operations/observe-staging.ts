@@ -5,8 +5,8 @@ import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
-import { kubectlFor } from "../../../operations/clients/kubectl.ts";
-import { readCredentials } from "../../../operations/managed/running-cluster.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { readCredentials } from "../../../operations/managed/downstream-cluster.ts";
 import type { ExpectedAddon } from "../../../operations/observed/platform/types.ts";
 import type { Staging } from "../../../operations/upgrade/observe-staging.ts";
 import { storedCharts } from "../../../program/charts/stored-charts.ts";
@@ -14,7 +14,7 @@ import { readUnfinishedDeliveries, type UnfinishedDelivery } from "./unfinished-
 
 /** @param addonsOf returns the add-ons to check in a downstream cluster. Without any, that cluster is not read */
 export async function observeDownstream(
-  { name, deployed, tools, kubectl, signal, problems, read, line }: Staging,
+  { name, deployed, kubectl, signal, problems, read, line }: Staging,
   addonsOf: (downstream: string) => ExpectedAddon[],
 ): Promise<void> {
   let unfinished: UnfinishedDelivery | undefined;
@@ -22,8 +22,8 @@ export async function observeDownstream(
     const [place, addons] = [`${name}/${downstream}`, addonsOf(downstream)];
     if (addons.length === 0) continue;
     try {
-      const file = await tools.write(`${downstream}.yaml`, await readCredentials(kubectl, downstream, "kubeconfig"));
-      await read(place, kubectlFor(file, signal), { downstream, addons });
+      const kubeconfig = await readCredentials(kubectl, downstream, "kubeconfig");
+      await read(place, LiveCluster.at(kubeconfig, { signal }).kubectl, { downstream, addons });
       unfinished ??= await readUnfinishedDeliveries(kubectl);
       for (const { name: addon } of addons.filter((each) => !problems.has(each.name))) {
         const reason = unfinished(downstream, addon);

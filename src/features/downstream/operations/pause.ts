@@ -6,12 +6,11 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
-import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { bestEffort } from "../../../model/observation.ts";
 import type { PauseCause } from "../../../model/reported-status.ts";
 import { refusedIf, type Verdict } from "../../../model/verdict.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { fieldManager, type Kubectl, listType, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { fieldManager, type Kubectl, listType } from "../../../operations/clients/kubectl.ts";
 import type { NamespacedObject } from "../../../operations/clients/objects.ts";
 
 export const pauseAnnotation = "orrery/paused-by";
@@ -30,10 +29,6 @@ export type ClusterObject = NamespacedObject & { spec: { paused?: boolean; infra
 export async function readClusters(management: Kubectl): Promise<Map<string, ClusterObject>> {
   const all = await listType<ClusterObject>(management, resourceTypes.cluster);
   return new Map(all.filter(isDownstream).map((each) => [each.metadata.name, each]));
-}
-
-export function readClustersWith(kubeconfig: KubeconfigText): Promise<Map<string, ClusterObject>> {
-  return withKubectl(kubeconfig, "cannot read the clusters", readClusters);
 }
 
 /** Recognizes a downstream cluster by its namespace, which has the cluster's name. */

@@ -2,10 +2,11 @@
 
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
-import type { RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import { managementOf, readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { RemainingOptions } from "../../../operations/pending-settings/checks.ts";
 import { toolFor } from "../../../operations/pending-settings/cluster-view.ts";
@@ -34,7 +35,7 @@ async function findDownstreamRemaining(
   own: RunningCluster,
   clusters: Readonly<Record<string, NonNullable<RemainingOptions["addons"]>>>,
 ): Promise<Remaining[]> {
-  const management = managementOf(own);
+  const management = new LiveCluster(own);
   const found = Object.entries(clusters).map(async ([name, addons]): Promise<Remaining[]> => {
     const full = `${stack}/${name}`;
     const unread = (error: unknown): Remaining[] => {

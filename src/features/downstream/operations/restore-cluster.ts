@@ -10,13 +10,14 @@ import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
 import { observe } from "../../../model/observation.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { ofNodes, withCauses } from "../../../operations/health/wait-causes.ts";
+import type { Management } from "../../../operations/managed/downstream-cluster.ts";
+import { readDownstreamCluster, readPlanes } from "../../../operations/managed/downstream-cluster.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import type { Management } from "../../../operations/managed/running-cluster.ts";
-import { readDownstreamCluster, readPlanes } from "../../../operations/managed/running-cluster.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { requireWithin } from "../../../util/wait.ts";
 import { Restore, type RestoreOptions } from "../../backups/operations/restore/restore.ts";
@@ -38,9 +39,8 @@ interface DownstreamRestoreOptions extends RestoreOptions {
 export async function restoreDownstream(options: DownstreamRestoreOptions): Promise<string | undefined> {
   const { management, record } = options;
   const { name } = options.cluster;
-  const hasQuorum = await new ClusterTools(options.cluster).use(
-    async ({ talosctl }) => (await withQuorum(controlPlanesOf(options.cluster.nodes), talosctl)).length > 0,
-  );
+  const { talosctl } = await new LiveCluster(options.cluster).connect();
+  const hasQuorum = (await withQuorum(controlPlanesOf(options.cluster.nodes), talosctl)).length > 0;
   // An earlier run can have restored etcd, and then have stopped before the nodes had returned.
   let isRestored = hasQuorum && (await readPause(management.kubectl, name)) === "restored";
   const cluster = hasQuorum ? options.cluster : await withControlPlanes(options);
@@ -132,15 +132,15 @@ async function matchNodes(
   ]);
   const isSame = (one: string, other: string): boolean =>
     namesOfMachines.some((names) => names.includes(one) && names.includes(other));
-  const wait = new ClusterTools(cluster).use(async ({ talosctl, kubectl }) => {
+  const wait = async (): Promise<void> => {
+    const { talosctl, kubectl, kubernetes } = await new LiveCluster(cluster).connect();
     const answers = await Promise.all(cluster.nodes.map((node) => observe(() => talosctl.machineStatus(node))));
     const running = cluster.nodes.filter((_, index) => answers[index]?.isKnown);
     const check = async (): Promise<string[]> => {
-      const api = await kubectl();
-      const nodes = await api.nodes();
+      const nodes = await kubernetes.nodes();
       for (const { name } of nodes) {
         if (!cluster.nodes.some((node) => isSame(node.name, name)))
-          await api.kubectl("delete", "node", name, "--ignore-not-found");
+          await kubectl("delete", "node", name, "--ignore-not-found");
       }
       // An empty cluster only gets its network from Sveltos, after the pause.
       const isBack = (name: string): boolean =>
@@ -151,8 +151,8 @@ async function matchNodes(
       healthTimeoutSeconds,
       reporting("waiting for the nodes", log, withCauses(ofNodes(running, talosctl), check)),
     );
-  });
-  await wait.catch((error: unknown) => {
+  };
+  await wait().catch((error: unknown) => {
     throw new Error(
       `etcd of ${cluster.name} is restored, but Cluster API stays paused: ${messageOf(error)}; run this command again, or ` +
         `\`${orrery(`resume ${hintedStack(cluster.name)}`)}\`, after which it replaces such workers`,

@@ -2,9 +2,9 @@
 import { orrery } from "../../../config/command-name.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import type { Management } from "../../../operations/managed/downstream-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import type { Management } from "../../../operations/managed/running-cluster.ts";
-import { readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { requireWithin } from "../../../util/wait.ts";
 import { Adoption } from "./adoption.ts";

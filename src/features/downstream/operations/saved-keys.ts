@@ -8,7 +8,9 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { readObject, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { explained } from "../../../model/message.ts";
+import { readObject } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import type { DataObject } from "../../../operations/clients/objects.ts";
 import { createMissing } from "../../../operations/clients/write-objects.ts";
 
@@ -34,17 +36,18 @@ export function savedKeys({ resources }: Pick<Deployed, "resources">): Map<strin
  * @param management its management cluster's kubeconfig
  */
 export async function readKeys(management: KubeconfigText, cluster: string): Promise<string | undefined> {
-  const secret = await withKubectl(management, "cannot read them", (kubectl) =>
-    readObject<DataObject>(kubectl, "secret", `${cluster}-talos`, "--namespace", cluster),
-  );
-  return secret?.data?.bundle;
+  const { kubectl } = LiveCluster.at(management);
+  const request = readObject<DataObject>(kubectl, "secret", `${cluster}-talos`, "--namespace", cluster);
+  return (await explained("cannot read them", request))?.data?.bundle;
 }
 
 /** Gives a cluster its keys before Cluster API creates it again. Existing keys stay. */
 export function putKeysBack(management: KubeconfigText, cluster: string, keys: string): Promise<void> {
-  return withKubectl(management, `cannot give ${cluster} its keys`, async (kubectl) => {
+  const { kubectl } = LiveCluster.at(management);
+  const create = async (): Promise<void> => {
     await createMissing(kubectl, { apiVersion: "v1", kind: "Namespace", metadata: { name: cluster } });
     const metadata = { name: `${cluster}-talos`, namespace: cluster, labels: { [clusterLabel]: cluster } };
     await createMissing(kubectl, { apiVersion: "v1", kind: "Secret", metadata, data: { bundle: keys } });
-  });
+  };
+  return explained(`cannot give ${cluster} its keys`, create());
 }

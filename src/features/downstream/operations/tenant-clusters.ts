@@ -2,7 +2,10 @@
 
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { listObjects, listType, patchObject, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { explained } from "../../../model/message.ts";
+import { listObjects, listType } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { patchObject } from "../../../operations/clients/write-objects.ts";
 import { waitUntil } from "../../../util/wait.ts";
 import { platformGroup } from "../plan/object-names.ts";
 
@@ -17,7 +20,8 @@ const releaseSeconds = 300;
 
 /** Sets whether Crossplane only observes the objects of a `TenantCluster`. Returns false if it does not exist. */
 export function setKeep(cluster: string, wanted: boolean, kubeconfig: KubeconfigText): Promise<boolean> {
-  return patchObject(kubeconfig, { type: tenantType, name: cluster, namespace: cluster }, { spec: { keep: wanted } });
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return patchObject(kubectl, { type: tenantType, name: cluster, namespace: cluster }, { spec: { keep: wanted } });
 }
 
 interface Wrapper {
@@ -27,7 +31,8 @@ interface Wrapper {
 
 /** Waits until Crossplane only observes the objects of a `TenantCluster`. @throws Error after a timeout */
 export async function waitUntilReleased(cluster: string, kubeconfig: KubeconfigText): Promise<void> {
-  await withKubectl(kubeconfig, `TenantCluster ${cluster}`, async (kubectl) => {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const wait = async (): Promise<void> => {
     const managed = await waitUntil(async () => {
       const objects = await listObjects<Wrapper>(kubectl, wrappers, "--namespace", cluster);
       return objects
@@ -37,19 +42,21 @@ export async function waitUntilReleased(cluster: string, kubeconfig: KubeconfigT
     }, releaseSeconds);
     if (managed.length === 0) return;
     throw new Error(`Crossplane still manages the cluster after ${releaseSeconds} seconds; nothing was deleted`);
-  });
+  };
+  await explained(`TenantCluster ${cluster}`, wait());
 }
 
 /** Deletes a `TenantCluster`. Call {@link waitUntilReleased} first to keep its cluster. */
 export async function deleteTenant(cluster: string, kubeconfig: KubeconfigText): Promise<void> {
-  await withKubectl(kubeconfig, `the TenantCluster ${cluster} was not deleted`, (kubectl) =>
-    kubectl("delete", tenantType, cluster, "--namespace", cluster, ...deletionFlags),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const deletion = kubectl("delete", tenantType, cluster, "--namespace", cluster, ...deletionFlags);
+  await explained(`the TenantCluster ${cluster} was not deleted`, deletion);
 }
 
 /** Deletes the definition of a composite resource. @throws Error if objects of its kind exist */
 export async function deleteDefinition(definition: string, kubeconfig: KubeconfigText): Promise<void> {
-  await withKubectl(kubeconfig, `the definition ${definition} was not deleted`, async (kubectl) => {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const remove = async (): Promise<void> => {
     const objects = await listType<KubernetesObject>(kubectl, definition);
     // Crossplane would delete them with their definition.
     if (objects.length > 0) {
@@ -60,5 +67,6 @@ export async function deleteDefinition(definition: string, kubeconfig: Kubeconfi
     }
     const type = "compositeresourcedefinitions.apiextensions.crossplane.io";
     await kubectl("delete", type, definition, ...deletionFlags);
-  });
+  };
+  await explained(`the definition ${definition} was not deleted`, remove());
 }

@@ -5,14 +5,14 @@
  * only after the hooks; `drainNode` lists the pods again every 20 seconds, and ignores deleted ones on an unreachable node).
  */
 
-import { messageOf } from "../../../model/message.ts";
+import { explained, messageOf } from "../../../model/message.ts";
 import type { Kubectl } from "../../../operations/clients/kubectl.ts";
-import { KubernetesNodes } from "../../../operations/clients/kubernetes-nodes.ts";
+import type { KubernetesNodes } from "../../../operations/clients/kubernetes-nodes.ts";
 import { blockingBudgets, isOverridden } from "../../../operations/gate/blocking-budgets.ts";
 import { type DrainOptions, deletePods, evictPods } from "../../../operations/gate/evict-pods.ts";
+import { reachDownstream } from "../../../operations/managed/downstream-cluster.ts";
 import type { Machine } from "../../../operations/managed/machines.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import { inDownstream } from "../../../operations/managed/running-cluster.ts";
 import { pause } from "../../../util/wait.ts";
 import { releaseKeptMachines } from "./kept-machines.ts";
 
@@ -39,9 +39,12 @@ export async function advanceDeletions(
   }
   for (const { cluster, node, isDraining } of machines) {
     if (!node || !isDraining) continue;
-    await inDownstream(management, cluster, (kubectl) =>
-      finishDrain(node, new KubernetesNodes(kubectl), options),
-    ).catch((error: unknown) => problems.push(`cannot finish the drain of ${node}: ${messageOf(error)}`));
+    try {
+      const { kubernetes } = await reachDownstream(management, cluster);
+      await explained("its Kubernetes API", finishDrain(node, kubernetes, options));
+    } catch (error) {
+      problems.push(`cannot finish the drain of ${node}: ${messageOf(error)}`);
+    }
   }
   return problems;
 }

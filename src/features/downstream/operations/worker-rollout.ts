@@ -6,9 +6,8 @@
  */
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { type Kubectl, listObjects, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { type Kubectl, listObjects } from "../../../operations/clients/kubectl.ts";
 import { describeMachines, machinesOf } from "../../../operations/managed/machines.ts";
 import { tryUntil } from "../../../util/wait.ts";
 
@@ -39,18 +38,6 @@ export async function waitForWorkers(
   if (problems.length === 0) return;
   throw new Error(
     `the workers of the cluster ${cluster} have not been replaced: ${problems.join("; ")}; fix the cause or revert the change, then run \`up\` again`,
-  );
-}
-
-/** Calls {@link waitForWorkers} with the text of a kubeconfig. @param kubeconfig that of the management cluster */
-export function waitForWorkersWith(
-  kubeconfig: KubeconfigText,
-  cluster: string,
-  timeoutSeconds: number,
-  deployment?: string,
-): Promise<void> {
-  return withKubectl(kubeconfig, "cannot finish the rollout", (kubectl) =>
-    waitForWorkers(kubectl, cluster, timeoutSeconds, deployment),
   );
 }
 

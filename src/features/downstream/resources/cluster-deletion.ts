@@ -5,15 +5,17 @@ import type { DeliveryHooksArgs } from "../../../addons/delivery/delivery-hooks.
 import { describeLoss, partialDeletionHint } from "../../../addons/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { observe } from "../../../model/observation.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { kubeconfigFor, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { whenKnown } from "../../../operations/hooks/hooks.ts";
 import { statusLog } from "../../../operations/hooks/status-log.ts";
 import { readVolumes } from "../../../operations/observed/storage/claimed-volumes.ts";
 import { deletionProblem } from "../../gitops/delivery/left-in-git.ts";
 import { enginesWithGit, gitReaders } from "../../gitops/operations/git-readers.ts";
-import { clusterRemoval } from "../operations/delete-cluster.ts";
+import { deleteCluster, namespaceProblem, pauseProblem } from "../operations/delete-cluster.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformApiVersion } from "./crossplane/definition.ts";
 
@@ -52,7 +54,7 @@ export function clusterDeletion(name: string, { downstream, addons, kubeconfig, 
       const config = isPreview || step?.early ? await currentKubeconfig(step) : undefined;
       if (config === undefined) return undefined;
       // The deletion asks again, and has the hint for a management cluster that is lost.
-      const pause = await observe(() => clusterRemoval(config, cluster).pauseProblem(cluster));
+      const pause = await observe(() => pauseProblem(LiveCluster.at(config).kubectl, cluster));
       return (pause.isKnown && pause.value) || recreationProblem(cluster, config, isTenant);
     },
 
@@ -63,7 +65,7 @@ export function clusterDeletion(name: string, { downstream, addons, kubeconfig, 
         const config = await whenKnown(kubeconfig);
         const problem = await recreationProblem(cluster, config, type !== undefined);
         if (problem !== undefined) throw new Error(problem);
-        await clusterRemoval(config, `cluster ${cluster} was not deleted`).deleteCluster(what);
+        await explained(`cluster ${cluster} was not deleted`, deleteCluster(LiveCluster.at(config).kubectl, what));
         report.done?.(`cluster ${cluster}`);
       } catch (error) {
         const { message } = error as Error;
@@ -81,7 +83,8 @@ export function clusterDeletion(name: string, { downstream, addons, kubeconfig, 
       // Pulumi deletes these machines first.
       const isEmptiedFirst = (isPreview || step?.early) && deleting.has(cluster);
       const subject = `nothing in the namespace ${cluster} was deleted`;
-      const problem = isEmptiedFirst ? undefined : await clusterRemoval(config, subject).namespaceProblem(cluster);
+      const { kubectl } = LiveCluster.at(config);
+      const problem = isEmptiedFirst ? undefined : await explained(subject, namespaceProblem(kubectl, cluster));
       if (problem !== undefined) return `${subject}: ${problem}`;
       const isRemoved = !downstream?.clusters.some((planned) => planned.name === cluster);
       return isRemoved && !deployed.isDestroyed ? volumeLoss(cluster, config) : undefined;

@@ -10,6 +10,7 @@ import { aboutStack } from "../../../config/hint-context.ts";
 import { downstreamRollout, type RolloutSource } from "../../../config/rollout.ts";
 import { messageOf } from "../../../model/message.ts";
 import { enforce } from "../../../model/verdict.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import type { Step } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenKnown } from "../../../operations/hooks/hooks.ts";
 import { statusLog } from "../../../operations/hooks/status-log.ts";
@@ -17,10 +18,12 @@ import type { BackupOptions } from "../../../operations/snapshots/backup-options
 import { sha256 } from "../../../util/checksums.ts";
 import { downstreamPrefix } from "../../backups/plan/store-settings.ts";
 import type { ControlPlaneRequest } from "../operations/control-plane-rollout.ts";
+import { rollControlPlanes } from "../operations/control-plane-rollout.ts";
+import { readWaits } from "../operations/control-plane-waits.ts";
 import { type ControlPlaneSpec, waitsForUp } from "../operations/control-planes.ts";
 import type { LossSettings } from "../operations/machine-loss.ts";
 import type { PreflightRequest } from "../operations/preflight.ts";
-import { handOver, rollWith, runPreflightForWait, waitsIn } from "../operations/rollout-steps.ts";
+import { handOver, runPreflightForWait } from "../operations/rollout-steps.ts";
 import { type SnapshotPlace, snapshotOf } from "../operations/snapshot.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./cluster-plan.ts";
@@ -72,7 +75,8 @@ export function controlPlaneHooks(
     const all = { ...place, ...limits, isOptional: plan.leftToProvider !== undefined, log, progress, ...request };
     const access = await whenKnown(kubeconfig);
     const hints = { name: `${stack}/${plan.name}`, hasArguments: false };
-    return aboutStack(hints, () => rollWith(access, cluster.talos, plan.name, all));
+    const { kubectl } = LiveCluster.at(access);
+    return aboutStack(hints, () => rollControlPlanes({ talos: cluster.talos, kubectl }, plan.name, all));
   };
   const handedOver = async (cluster: string): Promise<void> => {
     const problem = await handOvers.get(cluster);
@@ -113,7 +117,7 @@ export function controlPlaneHooks(
     for (const cluster of handOvers.keys()) await handedOver(cluster);
     const problems: string[] = [];
     const [access, listed] = [await whenKnown(kubeconfig), plans.map((plan) => plan.name)];
-    for (const wait of await waitsIn(access, listed)) {
+    for (const wait of await readWaits(LiveCluster.at(access).kubectl, listed)) {
       const plan = plans.find((each) => each.name === wait.cluster);
       if (plan?.isParked) continue;
       const preflight = { ...settings, ...downstreamRollout(settings.policy, wait.cluster), log: warn };

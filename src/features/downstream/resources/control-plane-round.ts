@@ -8,11 +8,13 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { decided } from "../../../model/guards.ts";
 import { observe } from "../../../model/observation.ts";
 import { stopsRun } from "../../../model/verdict.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { verdictLog } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
+import { readWaits } from "../operations/control-plane-waits.ts";
 import { describeMachineDeletion } from "../operations/machine-loss.ts";
-import { runPreflightForWait, waitsIn } from "../operations/rollout-steps.ts";
+import { runPreflightForWait } from "../operations/rollout-steps.ts";
 import { hasOtherWriters } from "./rollout-strategy.ts";
 
 /** Reports the machines that wait for `up`. Returns the stored round, increased by one if any machine waits. */
@@ -28,7 +30,7 @@ export async function controlPlaneRound({
     .find(Boolean);
   if (destroying || !config.downstream || !hasOtherWriters(config.downstream) || !deployed.kubeconfig) return stored;
   const [kubeconfig, listed, warn] = [deployed.kubeconfig(), Object.keys(config.downstream.clusters), hookLog("warn")];
-  const seen = await observe(() => waitsIn(kubeconfig, listed));
+  const seen = await observe(() => readWaits(LiveCluster.at(kubeconfig).kubectl, listed));
   if (!seen.isKnown) warn(`cannot check whether downstream control plane nodes wait for \`up\`: ${seen.reason}`);
   const parked = downstream?.clusters.flatMap(({ name, isParked }) => (isParked ? name : []));
   const waits = seen.isKnown ? seen.value.filter(({ cluster }) => !parked?.includes(cluster)) : [];

@@ -7,15 +7,17 @@ import { downstreamRollout } from "../../../config/rollout.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { WarningLog } from "../../../model/effects.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import { explained } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
 import { allowed, type Verdict } from "../../../model/verdict.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { type Guard, guardHook, kubeconfigFor, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { waitUntil } from "../../../util/wait.ts";
 import { describeMachineDeletion, type LossSettings, type MachineDeletion } from "../operations/machine-loss.ts";
-import { type ManagementView, withManagementView } from "../operations/management-view.ts";
+import { type ManagementView, managementView } from "../operations/management-view.ts";
 import { type ClusterObject, pauseVerdict } from "../operations/pause.ts";
 import { type PreflightRequest, runPreflight } from "../operations/preflight.ts";
 import type { ReplaceRequest } from "../operations/replace-request.ts";
@@ -66,7 +68,8 @@ export function machinesHook(
     const expected =
       step.early || isRemoved ? [] : replacedMachines(step.oldInputs ?? {}, step.newInputs ?? {}, tenants);
     const purpose = [...expected, "cannot check which downstream machines are deleted"].join("; ");
-    return withManagementView(kubeconfig, purpose, async (view) => {
+    const view = managementView(LiveCluster.at(kubeconfig).kubectl);
+    const decide = async () => {
       const found = await (request ? requestedDeletions(view, request) : deletionsAt(view, step, plans, inputs));
       const pause = pauseVerdict(await view.list<ClusterObject>(resourceTypes.cluster), [...found.keys()]);
       if (pause.kind !== "allowed") return pause;
@@ -88,7 +91,8 @@ export function machinesHook(
         return plan ? aboutStack({ name: `${hintedStack()}/${cluster}` }, ask) : ask();
       });
       return worstOf(await Promise.all(verdicts));
-    });
+    };
+    return explained(purpose, decide());
   };
   args.deployed.preflight?.beforeDeletions(async (step) =>
     isPartOf(step.urn, types.downstreamClusters) ? guard(step) : allowed,

@@ -2,10 +2,12 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
+import { explained } from "../../../model/message.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { kubeconfigFor, refusalHook, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { type Client, clientOf } from "../../../proxmox/group-access.ts";
 import { readInventory } from "../../../proxmox/vms/vm-inventory.ts";
-import { withManagementView } from "../operations/management-view.ts";
+import { managementView } from "../operations/management-view.ts";
 import { proxmoxTypes } from "../operations/vm-match.ts";
 import { downstreamRoleOf } from "../operations/vm-roles.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
@@ -29,9 +31,8 @@ export function secondClusterHook(
     const config = plan && proxmox && (await kubeconfigOf(step));
     const vms = config ? await vmsOf(plan, proxmox) : [];
     if (!config || vms.length === 0) return undefined;
-    const known = await withManagementView(config, `cannot check the VMs of ${cluster}`, (view) =>
-      view.list<Inputs>(proxmoxTypes.machine),
-    );
+    const view = managementView(LiveCluster.at(config).kubectl);
+    const known = await explained(`cannot check the VMs of ${cluster}`, view.list<Inputs>(proxmoxTypes.machine));
     if (known.some(({ metadata }) => vms.includes(metadata?.name ?? ""))) return undefined;
     return (
       `cannot create the downstream cluster ${cluster}: Cluster API does not know its VMs ${vms.join(", ")}, and new ones would get their addresses; ` +

@@ -2,10 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { aboutStack } from "../../../config/hint-context.ts";
+import { explained } from "../../../model/message.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { hookLog, resourceHook, whenKnown } from "../../../operations/hooks/hooks.ts";
 import { statusLog } from "../../../operations/hooks/status-log.ts";
 import { reportMachines } from "../operations/machine-progress.ts";
-import { waitForWorkersWith } from "../operations/worker-rollout.ts";
+import { waitForWorkers } from "../operations/worker-rollout.ts";
 import type { DeletionArgs } from "./cluster-deletion.ts";
 import type { MachinePreflightArgs } from "./machines-hook.ts";
 import type { Inputs } from "./new-machines.ts";
@@ -24,7 +26,10 @@ export function workerHooks(
   const plans = applied.filter(({ isByTenant, isParked }) => !isByTenant && !isParked);
   const [warn, progress, stack] = [hookLog("warn"), statusLog(component), pulumi.getStack()];
   const waitIn = async (cluster: string, deployment?: string): Promise<void> =>
-    waitForWorkersWith(await whenKnown(kubeconfig), cluster, timeoutSeconds, deployment);
+    explained(
+      "cannot finish the rollout",
+      waitForWorkers(LiveCluster.at(await whenKnown(kubeconfig)).kubectl, cluster, timeoutSeconds, deployment),
+    );
 
   const after = resourceHook(`${name}-await-workers`, async ({ newInputs }) => {
     const { kind, metadata }: Inputs = newInputs ?? {};

@@ -5,13 +5,14 @@ import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { secretsOf } from "../../../cli/run/status/platform.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { requireCredential } from "../../../model/credentials.ts";
+import { explained } from "../../../model/message.ts";
 import { observe } from "../../../model/observation.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
 import { tryUntil } from "../../../util/wait.ts";
 import { repositoryFolders } from "../delivery/repository-folders.ts";
-import { type GitRollout, withGitRollout } from "../operations/git-rollout.ts";
+import { type GitRollout, gitRollout } from "../operations/git-rollout.ts";
 import type { SyncGoal } from "../operations/git-sync.ts";
 import { addonOfFile } from "./render/push-order.ts";
 import type { RenderPlan } from "./render/render-stack.ts";
@@ -81,15 +82,16 @@ export async function waitFor(
   const seconds = run.plan?.config.rollout.healthTimeoutSeconds ?? 0;
   const kubeconfig = requireCredential((await readerOf(engine)(run.stack)).kubeconfig?.(), "kubeconfig");
   const { line } = foreignText(await secretsOf(await engine.openOrCreate(run.stack)));
-  await withGitRollout(kubeconfig, `stopped waiting for ${what}`, async (rollout) => {
-    const seen = new Set<string>();
-    const ask = async (): Promise<string[]> => {
-      const missing = (await poll(rollout)).map((text) => line(text));
-      if (missing[0]) run.tracker.show(missing[0]);
-      // Times and numbers of attempts do not count as progress.
-      seen.add(missing.join().replace(/\d/g, ""));
-      return missing;
-    };
+  const rollout = gitRollout(kubeconfig);
+  const seen = new Set<string>();
+  const ask = async (): Promise<string[]> => {
+    const missing = (await poll(rollout)).map((text) => line(text));
+    if (missing[0]) run.tracker.show(missing[0]);
+    // Times and numbers of attempts do not count as progress.
+    seen.add(missing.join().replace(/\d/g, ""));
+    return missing;
+  };
+  const wait = async (): Promise<void> => {
     for (let round = 1; ; round += 1) {
       const known = Math.max(seen.size, 1);
       const missing = await stoppedBy(run.stopped, () => tryUntil(ask, seconds));
@@ -97,5 +99,6 @@ export async function waitFor(
       if (seen.size <= known || round === mostRounds)
         throw new Error(`${missing.join("; ")}; for the causes, run ${orrery(`status ${run.stack}`)}`);
     }
-  });
+  };
+  await explained(`stopped waiting for ${what}`, wait());
 }

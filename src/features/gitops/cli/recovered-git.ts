@@ -1,15 +1,13 @@
-/** The end of a recovery, for a cluster that gets add-ons, data or downstream clusters from Git. It pushes nothing. */
-import { readFile } from "node:fs/promises";
 import { clusterFiles } from "../../../cli/cluster-state/cluster-files.ts";
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import { awaitsGit } from "../../../cli/run/last-up.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { summaryOf } from "../../../cli/summary/stack-summary.ts";
 import { observe } from "../../../model/observation.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
-import { withClusterAccess } from "../../backups/operations/data/context.ts";
 import { awaitedItems } from "../../backups/operations/data/presence.ts";
 import { deployedSteps, missingItems } from "../../backups/operations/data/step-record.ts";
 import { hasClustersInGit } from "../plan/further-files.ts";
@@ -65,8 +63,6 @@ async function waitForData(run: StackRun, { deployed }: EngineStack): Promise<vo
   const items = deployedSteps(deployed).flatMap((step) => (step.present && !step.downstream ? missingItems(step) : []));
   if (items.length === 0) return;
   run.begin("waiting for the data to back up");
-  const kubeconfig = await readFile(clusterFiles(run.context.engine.folders, run.stack).kubeconfig, "utf8");
-  await stoppedBy(run.stopped, () =>
-    withClusterAccess(kubeconfig, {}, ({ kubectl }) => awaitedItems(items, kubectl, (text) => run.tracker.show(text))),
-  );
+  const { kubectl } = LiveCluster.atFile(clusterFiles(run.context.engine.folders, run.stack).kubeconfig);
+  await stoppedBy(run.stopped, () => awaitedItems(items, kubectl, (text) => run.tracker.show(text)));
 }

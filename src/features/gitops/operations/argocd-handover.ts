@@ -8,8 +8,11 @@
 
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { type ApplicationObject, engineTypes, resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { fieldManager, type Kubectl, listType, readObject, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { fieldManager, type Kubectl, listType, readObject } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { mergeInto, sendObject } from "../../../operations/clients/write-objects.ts";
 import { isPruneDisabled, placeOf } from "../../../operations/observed/gitops-objects.ts";
 import { originOf, trackingAnnotation } from "../../../operations/observed/origin.ts";
 import { tryUntil } from "../../../util/wait.ts";
@@ -49,51 +52,49 @@ export async function narrowApplication(
   successor: string,
   kubeconfig: KubeconfigText,
 ): Promise<void> {
+  const purpose = `cannot move the platform from the Application ${wanted.metadata.name} to ${successor}`;
+  await explained(purpose, narrow(wanted, successor, LiveCluster.at(kubeconfig).kubectl));
+}
+
+async function narrow(wanted: KubernetesObject, successor: string, kubectl: Kubectl): Promise<void> {
   const { name, namespace } = wanted.metadata;
   const { source } = wanted.spec as { source: Source };
   const isNarrow = (other?: Source): boolean => other?.directory?.exclude === source.directory?.exclude;
-  const purpose = `cannot move the platform from the Application ${name} to ${successor}`;
-  await withKubectl(kubeconfig, purpose, async (kubectl, write) => {
-    const place = [engineTypes.argocd, name, "--namespace", `${namespace}`];
-    const patch = async (content: object): Promise<void> => {
-      const file = await write("patch.json", JSON.stringify(content));
-      await kubectl("patch", ...place, "--type", "merge", "--patch-file", file, fieldManager);
-    };
-    const first = await readObject<Application>(kubectl, ...place);
-    if (first && isNarrow(first.spec?.source) && first.spec?.syncPolicy?.automated?.prune) return;
-    if (!first) {
-      if (!(await hasLeftObjects(name, kubectl))) return;
-      const spec = { ...(wanted.spec as object), syncPolicy: { automated: { prune: false } } };
-      const file = await write("application.json", JSON.stringify({ ...wanted, spec }));
-      await kubectl("create", "--filename", file, fieldManager);
-    }
+  const place = [engineTypes.argocd, name, "--namespace", `${namespace}`];
+  const patch = (content: object): Promise<void> => mergeInto(kubectl, place, content);
+  const first = await readObject<Application>(kubectl, ...place);
+  if (first && isNarrow(first.spec?.source) && first.spec?.syncPolicy?.automated?.prune) return;
+  if (!first) {
+    if (!(await hasLeftObjects(name, kubectl))) return;
+    const spec = { ...(wanted.spec as object), syncPolicy: { automated: { prune: false } } };
+    await sendObject(kubectl, "create", { ...wanted, spec }, fieldManager);
+  }
 
-    /** Refreshes the Application and runs `step`, until `step` returns no more reasons to wait. */
-    const repeat = async (step: (application: Application) => Promise<string[]>): Promise<void> => {
-      let isRequested = false;
-      let unmet = ["the pod argocd-application-controller-0 does not respond"];
-      const [reason] = await tryUntil(async () => {
-        if (!isRequested) await patch({ metadata: { annotations: { [refresh]: "normal" } } });
-        const application = await readObject<Application>(kubectl, ...place);
-        isRequested = application?.metadata.annotations?.[refresh] !== undefined;
-        if (application && !isRequested) unmet = await step(application);
-        return unmet;
-      }, timeoutSeconds);
-      if (reason) throw new Error(`${reason}; fix that, and run up again. Until then, ${name} prunes nothing`);
-    };
+  /** Refreshes the Application and runs `step`, until `step` returns no more reasons to wait. */
+  const repeat = async (step: (application: Application) => Promise<string[]>): Promise<void> => {
+    let isRequested = false;
+    let unmet = ["the pod argocd-application-controller-0 does not respond"];
+    const [reason] = await tryUntil(async () => {
+      if (!isRequested) await patch({ metadata: { annotations: { [refresh]: "normal" } } });
+      const application = await readObject<Application>(kubectl, ...place);
+      isRequested = application?.metadata.annotations?.[refresh] !== undefined;
+      if (application && !isRequested) unmet = await step(application);
+      return unmet;
+    }, timeoutSeconds);
+    if (reason) throw new Error(`${reason}; fix that, and run up again. Until then, ${name} prunes nothing`);
+  };
 
-    await patch({ spec: { syncPolicy: { automated: { prune: false } } } });
-    await repeat(async (application) => {
-      if (application.operation?.sync?.prune) return endSync(application, patch);
-      return isNarrow(application.spec?.source) ? [] : objectsOfEmptyFolder(application, kubectl);
-    });
-    await patch({ spec: { source } });
-    // A sync with the old source would take the objects back.
-    await repeat(async (application) =>
-      application.operation && !isNarrow(application.operation.sync?.source) ? endSync(application, patch) : [],
-    );
-    await repeat((application) => handOver(application, successor, kubectl));
+  await patch({ spec: { syncPolicy: { automated: { prune: false } } } });
+  await repeat(async (application) => {
+    if (application.operation?.sync?.prune) return endSync(application, patch);
+    return isNarrow(application.spec?.source) ? [] : objectsOfEmptyFolder(application, kubectl);
   });
+  await patch({ spec: { source } });
+  // A sync with the old source would take the objects back.
+  await repeat(async (application) =>
+    application.operation && !isNarrow(application.operation.sync?.source) ? endSync(application, patch) : [],
+  );
+  await repeat((application) => handOver(application, successor, kubectl));
 }
 
 /**

@@ -6,9 +6,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";
-import { listType, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { listType } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import {
   conditionOf,
   failed,
@@ -61,7 +63,6 @@ function ofApplication(application: ApplicationObject): Unready | undefined {
 
 /** Returns the Applications of Argo CD, whose status has its own comparison. */
 export function readApplications(kubeconfig: KubeconfigText): Promise<object[]> {
-  return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>
-    listType<object>(kubectl, engineTypes.argocd),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return explained("cannot read the Applications", listType<object>(kubectl, engineTypes.argocd));
 }

@@ -1,6 +1,8 @@
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";
-import { readObject, withKubectl } from "../../../operations/clients/kubectl.ts";
+import { readObject } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { tryUntil } from "../../../util/wait.ts";
 import { unmetBy } from "./argocd-status.ts";
 import type { ObjectPlace } from "./engines.ts";
@@ -12,8 +14,8 @@ export async function waitForApplication(
   timeoutSeconds: number,
 ): Promise<void> {
   const place = [engineTypes.argocd, name, "--namespace", namespace];
-  await withKubectl(kubeconfig, `Application ${name}`, async (kubectl) => {
-    const [reason] = await tryUntil(async () => unmetBy((await readObject(kubectl, ...place)) ?? {}), timeoutSeconds);
-    if (reason) throw new Error(`not deployed after ${timeoutSeconds} seconds: ${reason}`);
-  });
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const poll = async () => unmetBy((await readObject(kubectl, ...place)) ?? {});
+  const [reason] = await explained(`Application ${name}`, tryUntil(poll, timeoutSeconds));
+  if (reason) throw new Error(`Application ${name}: not deployed after ${timeoutSeconds} seconds: ${reason}`);
 }

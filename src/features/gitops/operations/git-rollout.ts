@@ -1,7 +1,8 @@
 /** Reads the progress of a pushed commit: the sync of Argo CD or Flux, and the add-ons. */
 
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { type Kubectl, withKubectl } from "../../../operations/clients/kubectl.ts";
+import type { Kubectl } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { observePlatform } from "../../../operations/observed/platform/read.ts";
 import type { ExpectedPlatform, PlatformHealth } from "../../../operations/observed/platform/types.ts";
 import { type Commit, requestSync, type SyncGoal, unsynced } from "../../gitops/operations/git-sync.ts";
@@ -14,21 +15,13 @@ export interface GitRollout {
   read<T>(reader: (kubectl: Kubectl) => Promise<T>): Promise<T>;
 }
 
-/**
- * Runs `work` with the requests that follow a commit's rollout in a cluster.
- * @param purpose start of the message if `work` fails
- */
-export function withGitRollout<T>(
-  kubeconfig: KubeconfigText,
-  purpose: string,
-  work: (rollout: GitRollout) => Promise<T>,
-): Promise<T> {
-  return withKubectl(kubeconfig, purpose, (kubectl) =>
-    work({
-      unsynced: (commit, goal) => unsynced(kubectl, commit, goal),
-      requestSync: (commit, paths) => requestSync(kubectl, commit, paths),
-      platform: (expected, secrets) => observePlatform(kubectl, expected, secrets),
-      read: (reader) => reader(kubectl),
-    }),
-  );
+/** Returns the requests that follow a commit's rollout in a cluster. */
+export function gitRollout(kubeconfig: KubeconfigText): GitRollout {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  return {
+    unsynced: (commit, goal) => unsynced(kubectl, commit, goal),
+    requestSync: (commit, paths) => requestSync(kubectl, commit, paths),
+    platform: (expected, secrets) => observePlatform(kubectl, expected, secrets),
+    read: (reader) => reader(kubectl),
+  };
 }

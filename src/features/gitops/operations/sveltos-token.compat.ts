@@ -8,7 +8,8 @@
  */
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { patchObject } from "../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import { patchObject } from "../../../operations/clients/write-objects.ts";
 
 /**
  * Disables the renewal if the chart values ask for a permanent token. Must run before the upgrade: Pulumi then repeats
@@ -26,5 +27,5 @@ export async function endTokenRenewal(
   const extra = Object.keys(valueAt(job, ["extraArgs"]) ?? {}).map((key) => `--${key}`);
   if ([...args, ...extra].some((arg) => /^--(skip-self-registration|name|namespace)\b/.test(arg))) return;
   const place = { type: "sveltosclusters.lib.projectsveltos.io", name, namespace };
-  await patchObject(kubeconfig, place, { spec: { tokenRequestRenewalOption: null } });
+  await patchObject(LiveCluster.at(kubeconfig).kubectl, place, { spec: { tokenRequestRenewalOption: null } });
 }

@@ -3,8 +3,8 @@
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import { bestEffort, observe } from "../../../model/observation.ts";
+import { offlineMembers } from "../../../operations/clients/cluster-description.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
-import { offlineMembers } from "../../../operations/clients/cluster-tools.ts";
 import { alarmTypes } from "../../../operations/clients/etcd-status.ts";
 import { readAlarm } from "../../../operations/etcd/alarms.ts";
 import { isOverridden, lastingBudgets, splitByProtection } from "../../../operations/gate/blocking-budgets.ts";
@@ -104,9 +104,7 @@ export class Evacuation extends HostOperation {
   private async addBudgets(): Promise<void> {
     for (const [{ name }, step] of this.steps) {
       if (step.target !== undefined) continue;
-      const seen = await observe(() =>
-        this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl, name)),
-      );
+      const seen = await observe(() => lastingBudgets(this.live.kubectl, name));
       if (!seen.isKnown) this.options.log(`warning: cannot check the disruption budgets on ${name}: ${seen.reason}`);
       const found = seen.isKnown ? seen.value : [];
       const { protections } = splitByProtection(found);
@@ -122,9 +120,7 @@ export class Evacuation extends HostOperation {
   private async addUnavailable(): Promise<void> {
     if (this.steps.size === 0) return;
     const { cluster, log } = this.options;
-    const seen = await observe(() =>
-      this.tools.use(async ({ kubectl }) => readVolumeCopies((await kubectl()).kubectl)),
-    );
+    const seen = await observe(() => readVolumeCopies(this.live.kubectl));
     if (!seen.isKnown)
       return log(`warning: cannot check which volumes of ${cluster.name} become unavailable: ${seen.reason}`);
     const { restricted = [], nodes = [] } = seen.value;
@@ -169,25 +165,24 @@ export class Evacuation extends HostOperation {
     }
     const without = `without ${stopping.map(({ name }) => name).join(", ")}`;
     const hint = `to accept an outage, run \`${orrery(`shutdown ${cluster.name}`)}\` first`;
-    return this.tools.use(async ({ talosctl, kubectl }) => {
-      if (controlPlanesOf(stopping).length > 0) {
-        const etcd = [...(await readEtcdHealth(cluster.nodes, talosctl)), ...offlineMembers(cluster)];
-        const alarm = alarmTypes(etcd).length > 0 && (await readAlarm(cluster, talosctl));
-        if (alarm) return `cluster ${cluster.name} cannot drain a node: ${alarm.message}`;
-        const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
-        const voters = etcd.filter(({ isLearner }) => !isLearner).length;
-        if (2 * left <= voters) {
-          return `cluster ${cluster.name} would lose etcd quorum: ${without}, ${left} of ${voters} members would be healthy; ${hint}`;
-        }
+    const { talosctl, kubernetes } = await this.live.connect();
+    if (controlPlanesOf(stopping).length > 0) {
+      const etcd = [...(await readEtcdHealth(cluster.nodes, talosctl)), ...offlineMembers(cluster)];
+      const alarm = alarmTypes(etcd).length > 0 && (await readAlarm(cluster, talosctl));
+      if (alarm) return `cluster ${cluster.name} cannot drain a node: ${alarm.message}`;
+      const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
+      const voters = etcd.filter(({ isLearner }) => !isLearner).length;
+      if (2 * left <= voters) {
+        return `cluster ${cluster.name} would lose etcd quorum: ${without}, ${left} of ${voters} members would be healthy; ${hint}`;
       }
-      const takesPods = ({ role }: HostedNode) => role === "worker" || podsOnControlPlanes;
-      if (!stopping.some(takesPods)) return undefined;
-      const open = (await (await kubectl()).nodes()).filter(
-        (seen) => (seen.ready || waitsForNetwork(seen)) && !seen.cordoned && !away.includes(seen.name),
-      );
-      if (nodesOf(this.options).some((node) => takesPods(node) && open.some(({ name }) => name === node.name))) return;
-      return `cluster ${cluster.name} would have no node for its pods ${without}; ${hint}`;
-    });
+    }
+    const takesPods = ({ role }: HostedNode) => role === "worker" || podsOnControlPlanes;
+    if (!stopping.some(takesPods)) return undefined;
+    const open = (await kubernetes.nodes()).filter(
+      (seen) => (seen.ready || waitsForNetwork(seen)) && !seen.cordoned && !away.includes(seen.name),
+    );
+    if (nodesOf(this.options).some((node) => takesPods(node) && open.some(({ name }) => name === node.name))) return;
+    return `cluster ${cluster.name} would have no node for its pods ${without}; ${hint}`;
   }
 
   /** Returns false if the VM still runs on the host, and must be shut down instead. */
@@ -234,7 +229,7 @@ export class Evacuation extends HostOperation {
         log(`shutting down ${node.name}`);
         // From now on, only `resume` can return the node.
         running.shift();
-        const options = { tools: this.tools, vms, log, timeoutSeconds: shutdownSeconds };
+        const options = { live: this.live, vms, log, timeoutSeconds: shutdownSeconds };
         const stop = await stopVm(node, await this.vmOf(node), options);
         if (stop === "lost power") log(describePowerLoss([node.name], shutdownSeconds));
         done(this.steps.get(node) as Step);
@@ -251,21 +246,17 @@ export class Evacuation extends HostOperation {
     if (loss) throw new Error(loss);
   }
 
-  private drain({ name }: HostedNode): Promise<void> {
-    return this.tools.use(async ({ kubectl }) => {
-      const api = await kubectl();
-      const seen = (await api.nodes()).find((node) => node.name === name);
-      if (seen) await new WaveDrain(this.options, new Map()).drain(seen, api);
-    });
+  private async drain({ name }: HostedNode): Promise<void> {
+    const { kubernetes } = this.live;
+    const seen = (await kubernetes.nodes()).find((node) => node.name === name);
+    if (seen) await new WaveDrain(this.options, new Map()).drain(seen, kubernetes);
   }
 
   /** Returns a node that still runs to its cluster. */
   private async release(node: HostedNode): Promise<void> {
-    await this.tools.use(async ({ kubectl }) => {
-      const api = await kubectl();
-      const seen = (await api.nodes()).find(({ name }) => name === node.name);
-      if (seen?.cordonedByRun) await api.uncordon(node.name);
-    });
+    const { kubernetes } = this.live;
+    const seen = (await kubernetes.nodes()).find(({ name }) => name === node.name);
+    if (seen?.cordonedByRun) await kubernetes.uncordon(node.name);
     await this.options.vms.unmarkMaintenance(await this.vmOf(node));
   }
 }

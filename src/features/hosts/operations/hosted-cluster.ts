@@ -1,13 +1,9 @@
 /** A running cluster together with its VMs, for the commands that act on hosts. */
 
 import type { Rollout } from "../../../config/rollout.ts";
+import type { AnyNode, RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import type { GateNode } from "../../../operations/clients/cluster-nodes.ts";
-import {
-  type AnyNode,
-  Operation,
-  type OperationOptions,
-  type RunningCluster,
-} from "../../../operations/clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../../../operations/clients/operation.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { ClusterLock } from "../../../operations/guards/cluster-lock.ts";
 import { nodeReasons } from "../../../operations/health/node-health.ts";
@@ -131,13 +127,13 @@ export class HostOperation extends Operation<HostedCluster> {
    */
   protected async reasonsToKeep(node: GateNode, away: readonly string[], waitsForReplicas: boolean): Promise<string[]> {
     const change = { node, interrupts: waitsForReplicas, changing: new Set([node.name, ...away]) };
-    return (await this.tools.use((tools) => this.tolerance.check(change, tools))).reasons.map(describeUnmet);
+    return (await this.tolerance.check(change, await this.live.connect())).reasons.map(describeUnmet);
   }
 
   /** Waits until {@link reasonsToKeep} is empty, with the lock. @throws Error if it is not */
   protected async admit(node: GateNode, away: readonly string[], waitsForReplicas: boolean): Promise<void> {
     const { cluster, progress, healthTimeoutSeconds } = this.options;
-    const poll = withCauses(ofNodes(cluster.nodes, this.tools, []), () =>
+    const poll = withCauses(ofNodes(cluster.nodes, this.live, []), () =>
       this.reasonsToKeep(node, away, waitsForReplicas),
     );
     const check = reporting(`waiting to change ${node.name}`, progress, poll);
@@ -150,18 +146,17 @@ export class HostOperation extends Operation<HostedCluster> {
   /** Waits until a node is healthy, and uncordons it unless a user has cordoned it. @throws Error if it is not in time */
   protected async waitUntilBack(node: GateNode): Promise<void> {
     const { progress, healthTimeoutSeconds } = this.options;
-    await this.tools.use(async ({ talosctl, kubectl }) => {
-      const settle = waitingFor(node, talosctl, progress, async () => {
-        const api = await kubectl();
-        const reasons = await nodeReasons(node, talosctl, api);
-        if (reasons.length > 0) return reasons;
-        const seen = (await api.nodes()).find(({ name }) => name === node.name);
-        if (seen?.cordonedByRun) await api.uncordon(node.name);
-        return seen?.cordonedByTalos ? [`Talos has not uncordoned ${node.name} since its shutdown`] : [];
-      });
-      await requireWithin(healthTimeoutSeconds, settle).catch(({ message }: Error) => {
-        throw new Error(`${node.name} is not healthy after ${healthTimeoutSeconds} seconds: ${message}`);
-      });
+    const { talosctl, kubernetes, kubeconfig } = await this.live.connect();
+    const settle = waitingFor(node, talosctl, progress, async () => {
+      await kubeconfig();
+      const reasons = await nodeReasons(node, talosctl, kubernetes);
+      if (reasons.length > 0) return reasons;
+      const seen = (await kubernetes.nodes()).find(({ name }) => name === node.name);
+      if (seen?.cordonedByRun) await kubernetes.uncordon(node.name);
+      return seen?.cordonedByTalos ? [`Talos has not uncordoned ${node.name} since its shutdown`] : [];
+    });
+    await requireWithin(healthTimeoutSeconds, settle).catch(({ message }: Error) => {
+      throw new Error(`${node.name} is not healthy after ${healthTimeoutSeconds} seconds: ${message}`);
     });
   }
 }

@@ -107,8 +107,8 @@ export class PowerOn extends HostOperation {
   /** Workers also start without it, and their health check reports the reason. */
   private async waitForApi(): Promise<void> {
     const { cluster, progress, healthTimeoutSeconds } = this.options;
-    const isReady = withCauses(ofNodes(controlPlanesOf(cluster.nodes), this.tools), () =>
-      this.tools.use(async ({ kubectl }) => ((await (await kubectl()).ready()) ? [] : ["its API is not ready yet"])),
+    const isReady = withCauses(ofNodes(controlPlanesOf(cluster.nodes), this.live), async () =>
+      (await this.live.kubernetes.ready()) ? [] : ["its API is not ready yet"],
     );
     await tryUntil(reporting(`waiting for cluster ${cluster.name}`, progress, isReady), healthTimeoutSeconds);
   }

@@ -1,6 +1,6 @@
 import { observe } from "../../../model/observation.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
-import { Operation, type OperationOptions } from "../../../operations/clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../../../operations/clients/operation.ts";
 import { Gate } from "../../../operations/gate/gate.ts";
 import { restartVm } from "../../../operations/gate/pending-vms.ts";
 import { ClusterLock } from "../../../operations/guards/cluster-lock.ts";
@@ -45,40 +45,39 @@ export class Reboot extends Operation<RebootOptions> {
    * the holder of the VIP last, then workers.
    * @throws Error if another run is changing a node, or if a reboot would start another system
    */
-  order(names: readonly string[]): Promise<string[]> {
+  async order(names: readonly string[]): Promise<string[]> {
     const { cluster, endpoint, log } = this.options;
-    return this.tools.use(async ({ talosctl, kubectl }) => {
-      const controlPlanes = controlPlanesOf(cluster.nodes);
-      const reading = observe(async () => (await kubectl()).nodes());
-      const [listed, holder] = await Promise.all([reading, vipHolder(controlPlanes, endpoint, talosctl)]);
-      // A reboot can be the repair of the Kubernetes API, so the gate decides whether it is allowed.
-      if (!listed.isKnown) log(`warning: cannot check for another run or an interrupted upgrade: ${listed.reason}`);
-      const seen = listed.isKnown ? listed.value : [];
-      const busy = seen.find(({ name, cordonedByRun }) => cordonedByRun && !names.includes(name));
-      if (busy) {
-        throw new Error(
-          `no node of cluster ${cluster.name} was rebooted, because another run has cordoned ${busy.name}; ` +
-            "wait for that run, or repeat it if it was interrupted",
-        );
-      }
-      const written = seen.find(({ name, pending }) => pending?.system && names.includes(name));
-      if (written) {
-        throw new Error(
-          `no node of cluster ${cluster.name} was rebooted, because ${written.name} would start the system of an ` +
-            "interrupted upgrade; run `up` to finish the upgrade",
-        );
-      }
-      const named = controlPlanes.find(({ name }) => names.includes(name));
-      if (named && controlPlanes.length === 2 && (await pairProblem(cluster.nodes, named.name, talosctl))) {
-        throw new Error(
-          `no node of cluster ${cluster.name} was rebooted, because etcd has two members, and would lose its quorum ` +
-            `without ${named.name}; name only workers, or first add or remove a control plane with \`up\``,
-        );
-      }
-      const isLeft = ({ name }: GateNode) => seen.some((node) => node.name === name && node.cordonedByRun);
-      const all = [...cluster.nodes.filter(isLeft), ...holderLast(controlPlanes, holder), ...cluster.nodes];
-      return [...new Set(all.map(({ name }) => name))].filter((name) => names.includes(name));
-    });
+    const { talosctl, kubernetes } = await this.live.connect();
+    const controlPlanes = controlPlanesOf(cluster.nodes);
+    const reading = observe(() => kubernetes.nodes());
+    const [listed, holder] = await Promise.all([reading, vipHolder(controlPlanes, endpoint, talosctl)]);
+    // A reboot can be the repair of the Kubernetes API, so the gate decides whether it is allowed.
+    if (!listed.isKnown) log(`warning: cannot check for another run or an interrupted upgrade: ${listed.reason}`);
+    const seen = listed.isKnown ? listed.value : [];
+    const busy = seen.find(({ name, cordonedByRun }) => cordonedByRun && !names.includes(name));
+    if (busy) {
+      throw new Error(
+        `no node of cluster ${cluster.name} was rebooted, because another run has cordoned ${busy.name}; ` +
+          "wait for that run, or repeat it if it was interrupted",
+      );
+    }
+    const written = seen.find(({ name, pending }) => pending?.system && names.includes(name));
+    if (written) {
+      throw new Error(
+        `no node of cluster ${cluster.name} was rebooted, because ${written.name} would start the system of an ` +
+          "interrupted upgrade; run `up` to finish the upgrade",
+      );
+    }
+    const named = controlPlanes.find(({ name }) => names.includes(name));
+    if (named && controlPlanes.length === 2 && (await pairProblem(cluster.nodes, named.name, talosctl))) {
+      throw new Error(
+        `no node of cluster ${cluster.name} was rebooted, because etcd has two members, and would lose its quorum ` +
+          `without ${named.name}; name only workers, or first add or remove a control plane with \`up\``,
+      );
+    }
+    const isLeft = ({ name }: GateNode) => seen.some((node) => node.name === name && node.cordonedByRun);
+    const all = [...cluster.nodes.filter(isLeft), ...holderLast(controlPlanes, holder), ...cluster.nodes];
+    return [...new Set(all.map(({ name }) => name))].filter((name) => names.includes(name));
   }
 
   /** Drains, reboots and uncordons a node. @throws Error if the gate refuses it, or it does not become healthy */

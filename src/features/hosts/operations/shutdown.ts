@@ -5,10 +5,11 @@
 
 import { messageOf } from "../../../model/message.ts";
 import { bestEffort, errorBehind, observe } from "../../../model/observation.ts";
-import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-description.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { stopVm, stopWithTalos } from "../../../operations/gate/stop-node.ts";
 import { LockedError } from "../../../operations/guards/cluster-lock.ts";
-import { downstreamCluster, managementOf } from "../../../operations/managed/running-cluster.ts";
+import { downstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
 import type { ConfiguredGuest } from "../../../proxmox/vms/guest-configs.ts";
 import { isManaged, type Stop } from "../../../proxmox/vms/vm-control.ts";
 import { gapIn, isHostOffline, type ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";
@@ -46,7 +47,7 @@ interface Target {
   /** Absent for bare metal, and if its host does not answer. */
   vm?: ListedGuest;
   step: number;
-  tools: ClusterTools;
+  live: LiveCluster;
   /** Absent until it has been stopped. */
   result?: Stop | { error: string };
 }
@@ -106,11 +107,10 @@ class Shutdown extends HostOperation {
     const reachable = (vm?: ConfiguredGuest) =>
       inventory && vm && (isHostOffline(inventory, vm.host) || vm.problem) ? undefined : vm;
     const stepOf = ({ role }: HostedNode) => (role === "worker" ? 0 : 1);
-    const management = managementOf(options.cluster, this.tools);
     // The nodes come from the VMs, because these must also stop if the management cluster is down.
     const downstream = [...Map.groupBy(machines, ({ cluster }) => cluster)].map(([name, own]) => {
       const nodes = own.map(({ node }) => node);
-      return { own, cluster: downstreamCluster(management, name, nodes) };
+      return { own, cluster: downstreamCluster(this.live, name, nodes) };
     });
     this.runningDownstream = downstream.flatMap(({ own, cluster }) =>
       own.some(({ vm }) => vm.status !== "stopped") ? cluster : [],
@@ -118,14 +118,14 @@ class Shutdown extends HostOperation {
     this.targets = [
       ...nodesOf(options).map((node) => {
         const vm = reachable(placed.find((each) => each.node === node)?.vm);
-        return { node, vm, step: stepOf(node), tools: this.tools };
+        return { node, vm, step: stepOf(node), live: this.live };
       }),
       ...downstream.flatMap(({ own, cluster }) =>
         own.map(({ node, vm }) => ({
           node,
           vm: reachable(vm),
           step: stepOf(node) + 1,
-          tools: new ClusterTools(cluster),
+          live: new LiveCluster(cluster),
         })),
       ),
     ];
@@ -133,7 +133,7 @@ class Shutdown extends HostOperation {
 
   async acquire(force: boolean): Promise<void> {
     const isOff = ({ node, vm }: Target) => node.role === "worker" || vm?.status === "stopped";
-    if (this.targets.filter(({ tools }) => tools === this.tools).every(isOff)) return;
+    if (this.targets.filter(({ live }) => live === this.live).every(isOff)) return;
     await this.lock.hold().catch((error: unknown) => {
       if (!force || !(error instanceof LockedError)) throw error;
       this.options.log(`continuing although ${error.problem}`);
@@ -147,8 +147,8 @@ class Shutdown extends HostOperation {
   /** A VM that cannot be read only gets a warning, because the power can be about to fail. */
   async checkUuids(force: boolean): Promise<void> {
     const { vms, log } = this.options;
-    const checks = this.targets.map(async ({ node, vm, tools }) => {
-      if (!vm || tools !== this.tools || vm.status === "stopped") return [];
+    const checks = this.targets.map(async ({ node, vm, live }) => {
+      if (!vm || live !== this.live || vm.status === "stopped") return [];
       const settings = await observe(() => vms.settings(vm));
       if (settings.isKnown) return pendingUuidProblem(vm, settings.value) ?? [];
       log(
@@ -165,8 +165,8 @@ class Shutdown extends HostOperation {
   async checkPrivileges(force: boolean): Promise<void> {
     const { vms, log } = this.options;
     const checks = this.targets.map(async (target) => {
-      const { node, vm, tools } = target;
-      if (!vm || tools === this.tools || vm.status === "stopped") return;
+      const { node, vm, live } = target;
+      if (!vm || live === this.live || vm.status === "stopped") return;
       const mayStart = await vms.mayStart(vm);
       if (!mayStart.isKnown)
         return log(`warning: cannot check whether \`power-on\` can start ${node.name}: ${mayStart.reason}`);
@@ -202,9 +202,9 @@ class Shutdown extends HostOperation {
     await Promise.all(stops);
   }
 
-  private async stopNode({ node, vm, tools }: Target): Promise<Stop> {
+  private async stopNode({ node, vm, live }: Target): Promise<Stop> {
     const { vms, log } = this.options;
-    const options = { tools, vms, log, timeoutSeconds: this.timeoutSeconds };
+    const options = { live, vms, log, timeoutSeconds: this.timeoutSeconds };
     log(`shutting down ${node.name}`);
     if (vm) {
       return stopVm(node, vm, options).catch(async (error: unknown): Promise<Stop> => {

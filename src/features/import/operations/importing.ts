@@ -1,6 +1,6 @@
 import { featureParts } from "../../../features.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import type { RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 
 /** A further member of `Reading`: what other features read for an import. */

@@ -6,10 +6,9 @@
  */
 
 import { type Credentials, credentialsIn, pemOf } from "../../../operations/certificates/certificates.ts";
-import { fetchKubeconfig } from "../../../operations/certificates/fetch-kubeconfig.ts";
 import type { Step } from "../../../operations/certificates/rotation-record.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools, type Tools } from "../../../operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { gateOnly, NodeChanges } from "../../../operations/gate/node-changes.ts";
 import { holderLast, vipHolder } from "../../../operations/health/vip.ts";
 import { requireWithin } from "../../../util/wait.ts";
@@ -45,7 +44,8 @@ export class KubernetesSteps implements Steps {
     const { cluster, change, endpoint } = this.options;
     const workers = cluster.nodes.filter(({ role }) => role === "worker");
     const all = controlPlanesOf(cluster.nodes);
-    const controlPlanes = holderLast(all, await this.use(({ talosctl }) => vipHolder(all, endpoint, talosctl)));
+    const { talosctl } = await this.fresh().connect();
+    const controlPlanes = holderLast(all, await vipHolder(all, endpoint, talosctl));
     if (step === "accept") await this.configure(step, [...controlPlanes, ...workers]);
     if (step === "restart") await this.restartPods();
     // A worker has no key, so it does not matter which of its two authorities is the issuing one.
@@ -54,24 +54,23 @@ export class KubernetesSteps implements Steps {
     // old certificate until then.
     if (step === "drop") await this.configure(step, [...workers, ...controlPlanes]);
     if (step === "drop") await this.publishToSveltos(pemOf(change.next.crt));
-    return credentialsIn(await fetchKubeconfig(cluster));
+    return credentialsIn(await new LiveCluster(cluster).kubeconfig());
   }
 
   private async configure(step: Exclude<Step, "restart">, nodes: GateNode[]): Promise<void> {
     const { change, progress } = this.options;
     for (const node of nodes) {
       progress?.(node.name);
-      await this.use(async ({ talosctl }) => {
-        const changes = new NodeChanges({
-          ...this.options,
-          ...gateOnly,
-          retry,
-          machineConfiguration: async () => configurationAfter(step, await talosctl.machineConfiguration(node), change),
-        });
-        await changes.before(node.name);
-        await applyStep(step, node, change, talosctl);
-        await changes.after(node.name);
+      const { talosctl } = await this.fresh().connect();
+      const changes = new NodeChanges({
+        ...this.options,
+        ...gateOnly,
+        retry,
+        machineConfiguration: async () => configurationAfter(step, await talosctl.machineConfiguration(node), change),
       });
+      await changes.before(node.name);
+      await applyStep(step, node, change, talosctl);
+      await changes.after(node.name);
     }
   }
 
@@ -79,8 +78,7 @@ export class KubernetesSteps implements Steps {
   private async restartPods(): Promise<void> {
     const { cluster, change, needsReboot, rebooted, healthTimeoutSeconds, progress } = this.options;
     const certificates = pemOf(change.old.crt, change.next.crt);
-    const publish = () =>
-      requireWithin(healthTimeoutSeconds, () => this.use((tools) => publishToPods(certificates, tools)));
+    const publish = () => requireWithin(healthTimeoutSeconds, () => publishToPods(certificates, this.fresh().kubectl));
     const reboot = new Reboot({ ...this.options, retry });
     const names = cluster.nodes.map(({ name }) => name).filter(needsReboot);
     await publish();
@@ -95,13 +93,11 @@ export class KubernetesSteps implements Steps {
   }
 
   private publishToSveltos(certificates: string): Promise<void> {
-    return requireWithin(this.options.healthTimeoutSeconds, () =>
-      this.use(async ({ kubectl, write }) => publishToSveltos(certificates, (await kubectl()).kubectl, write)),
-    );
+    return requireWithin(this.options.healthTimeoutSeconds, () => publishToSveltos(certificates, this.fresh().kubectl));
   }
 
-  /** The tools keep their kubeconfig, which is only valid for one step. */
-  private use<T>(work: (tools: Tools) => Promise<T>): Promise<T> {
-    return new ClusterTools(this.options.cluster).use(work);
+  /** A `LiveCluster` keeps its kubeconfig, which is only valid for one step. */
+  private fresh(): LiveCluster {
+    return new LiveCluster(this.options.cluster);
   }
 }

@@ -2,9 +2,9 @@
  * Makes pods trust a new CA.
  * Pods verify the API server with the ConfigMap `kube-root-ca.crt`, which most programs only read when they start.
  */
-import type { Tools } from "../../../operations/clients/cluster-tools.ts";
-import { fieldManager, listObjects } from "../../../operations/clients/kubectl.ts";
+import { fieldManager, type Kubectl, listObjects } from "../../../operations/clients/kubectl.ts";
 import type { ApiObject, DataObject } from "../../../operations/clients/objects.ts";
+import { withPrivateFile } from "../../../util/private-folder.ts";
 
 const name = "kube-root-ca.crt";
 
@@ -12,8 +12,7 @@ const name = "kube-root-ca.crt";
  * Writes certificates to the ConfigMap in every namespace. Kubernetes' own controller must be disabled.
  * @param certificates PEM
  */
-export async function publishToPods(certificates: string, tools: Tools): Promise<void> {
-  const { kubectl } = await tools.kubectl();
+export async function publishToPods(certificates: string, kubectl: Kubectl): Promise<void> {
   const data = { "ca.crt": certificates };
   const namespaces = await listObjects<ApiObject>(kubectl, "namespaces");
   const selector = ["--all-namespaces", "--field-selector", `metadata.name=${name}`];
@@ -22,10 +21,9 @@ export async function publishToPods(certificates: string, tools: Tools): Promise
     const found = existing.find(({ metadata }) => metadata.namespace === namespace);
     if (deletionTimestamp || found?.data?.["ca.crt"] === certificates) continue;
     const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
-    const file = await tools.write("root-ca.json", JSON.stringify(found ? { data } : object));
-    const change = found
-      ? ["patch", "configmap", name, "--type", "merge", "--patch-file", file]
-      : ["create", "--filename", file];
-    await kubectl(...change, "--namespace", namespace, fieldManager);
+    const change = found ? ["patch", "configmap", name, "--type", "merge", "--patch-file"] : ["create", "--filename"];
+    await withPrivateFile("root-ca.json", JSON.stringify(found ? { data } : object), (file) =>
+      kubectl(...change, file, "--namespace", namespace, fieldManager),
+    );
   }
 }

@@ -4,13 +4,10 @@ import { cli } from "../../../config/command-name.ts";
 import { observe } from "../../../model/observation.ts";
 import { issuerIn } from "../../../operations/certificates/issuer.ts";
 import { type Api, apiNames } from "../../../operations/certificates/rotation-record.ts";
+import type { AnyNode, RunningCluster } from "../../../operations/clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
-import {
-  type AnyNode,
-  ClusterTools,
-  type OperationOptions,
-  type RunningCluster,
-} from "../../../operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
+import type { OperationOptions } from "../../../operations/clients/operation.ts";
 import type { NodeAddress } from "../../../operations/clients/talosctl.ts";
 import { nodeReasons } from "../../../operations/health/node-health.ts";
 import { lifeOf, signsOfLife } from "../../../operations/observed/liveness/liveness.ts";
@@ -32,11 +29,10 @@ export async function readNodes(
   timeoutSeconds: number,
 ): Promise<GateNode[]> {
   const texts = new Map<string, string>();
-  const reasons = await new ClusterTools({ ...cluster, nodes: [] }).use(({ talosctl }) => {
-    const read = async (node: NodeAddress) =>
-      void texts.set(node.name, await talosctl.machineConfiguration(node, { timeoutSeconds: 20 }));
-    return Promise.all(nodes.map((node) => tryUntil(() => read(node), timeoutSeconds)));
-  });
+  const { talosctl } = await new LiveCluster({ ...cluster, nodes: [] }).connect();
+  const read = async (node: NodeAddress) =>
+    void texts.set(node.name, await talosctl.machineConfiguration(node, { timeoutSeconds: 20 }));
+  const reasons = await Promise.all(nodes.map((node) => tryUntil(() => read(node), timeoutSeconds)));
   const lost = nodes.filter(({ name }) => !texts.has(name)).map(({ name }) => name);
   if (lost.length > 0) {
     throw new Error(
@@ -67,7 +63,7 @@ export async function requireLost(cluster: RunningCluster, leftOut: AnyNode[]): 
         "start them, or restore the cluster first (docs/recovery.md)",
     );
   }
-  const lives = await new ClusterTools(cluster).use((tools) => lifeOf(leftOut, cluster, tools));
+  const lives = await lifeOf(leftOut, cluster, await new LiveCluster(cluster).connect());
   // A stopped rotation can have made Kubernetes unavailable, and only its end repairs that. The node keeps its data.
   const signs = signsOfLife(lives.filter(({ state }) => state === "alive"));
   if (!signs) return;
@@ -90,30 +86,28 @@ export async function requireStartable(
   known: string[],
   needsHealth: boolean,
 ): Promise<void> {
-  await new ClusterTools(cluster).use(async ({ talosctl, kubectl }) => {
-    const listed = await observe(async () => (await kubectl()).nodes());
-    if (!listed.isKnown) {
-      if (needsHealth) throw new Error(`Kubernetes is not available: ${listed.reason}`);
-      return log(`warning: cannot check for nodes outside the stack, which would be locked out: ${listed.reason}`);
-    }
-    const seen = listed.value;
-    const unknown = seen.map(({ name }) => name).filter((name) => !known.includes(name));
-    if (unknown.length > 0) {
-      throw new Error(
-        `Kubernetes has nodes that the stack does not have, and that would be locked out (${unknown.join(", ")}); ` +
-          `add them to the stack, or delete them with \`${cli("kubectl")} delete node\``,
-      );
-    }
-    if (!needsHealth) return;
-    const busy = seen.find(
-      ({ cordonedByRun, pending, beforeOffline }) => cordonedByRun || (pending?.system && !beforeOffline),
+  const { talosctl, kubernetes } = await new LiveCluster(cluster).connect();
+  const listed = await observe(() => kubernetes.nodes());
+  if (!listed.isKnown) {
+    if (needsHealth) throw new Error(`Kubernetes is not available: ${listed.reason}`);
+    return log(`warning: cannot check for nodes outside the stack, which would be locked out: ${listed.reason}`);
+  }
+  const seen = listed.value;
+  const unknown = seen.map(({ name }) => name).filter((name) => !known.includes(name));
+  if (unknown.length > 0) {
+    throw new Error(
+      `Kubernetes has nodes that the stack does not have, and that would be locked out (${unknown.join(", ")}); ` +
+        `add them to the stack, or delete them with \`${cli("kubectl")} delete node\``,
     );
-    if (busy) throw new Error(`another run is changing ${busy.name}; wait for it, or repeat it if it was interrupted`);
-    const api = await kubectl();
-    const checked = requireReady ? cluster.nodes : controlPlanesOf(cluster.nodes);
-    const reasons = await Promise.all(
-      checked.map((node) => waitUntil(() => nodeReasons(node, talosctl, api), healthySeconds)),
-    );
-    if (reasons.flat().length > 0) throw new Error(`not all nodes are healthy: ${reasons.flat().join("; ")}`);
-  });
+  }
+  if (!needsHealth) return;
+  const busy = seen.find(
+    ({ cordonedByRun, pending, beforeOffline }) => cordonedByRun || (pending?.system && !beforeOffline),
+  );
+  if (busy) throw new Error(`another run is changing ${busy.name}; wait for it, or repeat it if it was interrupted`);
+  const checked = requireReady ? cluster.nodes : controlPlanesOf(cluster.nodes);
+  const reasons = await Promise.all(
+    checked.map((node) => waitUntil(() => nodeReasons(node, talosctl, kubernetes), healthySeconds)),
+  );
+  if (reasons.flat().length > 0) throw new Error(`not all nodes are healthy: ${reasons.flat().join("; ")}`);
 }

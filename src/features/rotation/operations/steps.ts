@@ -2,10 +2,9 @@
 
 import type { Credentials } from "../../../operations/certificates/certificates.ts";
 import type { Step } from "../../../operations/certificates/rotation-record.ts";
-import type { OperationOptions } from "../../../operations/clients/cluster-tools.ts";
+import type { OperationOptions } from "../../../operations/clients/operation.ts";
 import type { NodeAddress, Talosctl } from "../../../operations/clients/talosctl.ts";
 import { changedPathsOf } from "../../../talos/config/configuration-diff.ts";
-import { withPrivateFolder } from "../../../util/private-folder.ts";
 import { type Change, configurationAfter } from "./authority-changes.ts";
 
 export interface StepOptions extends Omit<OperationOptions, "machineConfiguration"> {
@@ -32,7 +31,5 @@ export async function applyStep(
   const running = await talosctl.machineConfiguration(node);
   const wanted = configurationAfter(step, running, change);
   if (changedPathsOf(running, wanted).length === 0) return;
-  await withPrivateFolder(async ({ write }) => {
-    await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", await write("machine.yaml", wanted)]);
-  });
+  await talosctl.applyConfiguration(node, wanted, ["--mode", "auto"]);
 }

@@ -5,9 +5,9 @@
  * v1.13.0: controllers/sveltoscluster_controller.go (a renewal copies the authority to the key `re-kubeconfig`).
  */
 
-import { fieldManager, type Kubectl, readObject } from "../../../operations/clients/kubectl.ts";
+import { type Kubectl, readObject } from "../../../operations/clients/kubectl.ts";
 import type { DataObject } from "../../../operations/clients/objects.ts";
-import type { PrivateFolder } from "../../../util/private-folder.ts";
+import { mergeInto } from "../../../operations/clients/write-objects.ts";
 
 const secret = ["secret", "mgmt-sveltos-kubeconfig", "--namespace", "mgmt"];
 
@@ -15,7 +15,7 @@ const secret = ["secret", "mgmt-sveltos-kubeconfig", "--namespace", "mgmt"];
  * Sets the authorities in Sveltos' kubeconfigs, if the cluster has them.
  * @param certificates PEM
  */
-export async function publishToSveltos(certificates: string, kubectl: Kubectl, write: PrivateFolder["write"]) {
+export async function publishToSveltos(certificates: string, kubectl: Kubectl): Promise<void> {
   const found = await readObject<DataObject>(kubectl, ...secret);
   const changed = Object.entries(found?.data ?? {}).flatMap(([key, value]) => {
     const before = Buffer.from(value, "base64").toString();
@@ -25,6 +25,5 @@ export async function publishToSveltos(certificates: string, kubectl: Kubectl, w
   if (changed.length === 0) return;
   // With the version, the patch fails instead of reverting a token that was renewed meanwhile.
   const patch = { metadata: { resourceVersion: found?.metadata.resourceVersion }, data: Object.fromEntries(changed) };
-  const file = await write("sveltos.json", JSON.stringify(patch));
-  await kubectl("patch", ...secret, "--type", "merge", "--patch-file", file, fieldManager);
+  await mergeInto(kubectl, secret, patch);
 }

@@ -14,8 +14,8 @@ import {
 } from "../../../operations/certificates/certificates.ts";
 import type { Step } from "../../../operations/certificates/rotation-record.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../operations/clients/cluster-tools.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
+import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import type { Talosctl } from "../../../operations/clients/talosctl.ts";
 import { requireWithin } from "../../../util/wait.ts";
 import { applyStep, type StepOptions, type Steps } from "./steps.ts";
@@ -45,24 +45,26 @@ export class TalosSteps implements Steps {
       await this.options.lock.hold();
       // A node can close the connection of a request that changes its certificates.
       await requireWithin(healthTimeoutSeconds, async () => {
-        await this.use(step === "accept" ? old : both, (talosctl) => applyStep(step, node, change, talosctl));
+        await applyStep(step, node, change, await this.connect(step === "accept" ? old : both));
         if (step === "drop") await this.requireRefusal(node, old);
-        await this.use(step === "accept" ? both : next, (talosctl) => talosctl.machineStatus(node));
+        await (await this.connect(step === "accept" ? both : next)).machineStatus(node);
       });
     }
     return step === "drop" ? next : both;
   }
 
   private async requireRefusal(node: GateNode, old: Credentials): Promise<void> {
-    const refusal = await this.use(old, (talosctl) => talosctl.machineStatus(node)).then(() => undefined, messageOf);
+    const refusal = await this.connect(old)
+      .then((talosctl) => talosctl.machineStatus(node))
+      .then(() => undefined, messageOf);
     if (refusal === undefined) throw new Error(`${node.name} still accepts the old certificate authority`);
     // With TLS 1.3, the node often closes the connection before talosctl reads why.
     if (!failedWith(refusal, "tls-alert", "broken-pipe", "reset")) throw new Error(refusal);
   }
 
-  private use<T>(credentials: Credentials, work: (talosctl: Talosctl) => Promise<T>): Promise<T> {
+  private async connect(credentials: Credentials): Promise<Talosctl> {
     const { cluster } = this.options;
     const talosconfig = async () => withCredentials(await cluster.talosconfig(), credentials);
-    return new ClusterTools({ ...cluster, talosconfig }).use(({ talosctl }) => work(talosctl));
+    return (await new LiveCluster({ ...cluster, talosconfig }).connect()).talosctl;
   }
 }

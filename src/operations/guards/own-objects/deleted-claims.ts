@@ -2,9 +2,11 @@
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { isClaimOfSet, withOwners } from "../../charts/losses.ts";
 import { idOf } from "../../charts/manifest.ts";
-import { listObjects, withKubectl } from "../../clients/kubectl.ts";
+import { listObjects } from "../../clients/kubectl.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import { isOfRelease, originOf } from "../../observed/origin.ts";
 import { deletedObjects, isContainedIn, isRelease, labelOf, readResourceObject, uidOf } from "./resource-objects.ts";
 
@@ -74,13 +76,9 @@ export async function deletedClaims(
   const { namespace, name } = object.metadata;
   const scope = object.kind === "Namespace" && object.apiVersion === "v1" ? name : !isRelease(object) && namespace;
   const purpose = `cannot check which data would be lost with ${labelOf(object)}`;
-  const all = await withKubectl(kubeconfig, purpose, (kubectl) =>
-    listObjects<KubernetesObject>(
-      kubectl,
-      "persistentvolumeclaims",
-      ...(scope ? ["--namespace", scope] : ["--all-namespaces"]),
-    ),
-  );
+  const where = scope ? ["--namespace", scope] : ["--all-namespaces"];
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const all = await explained(purpose, listObjects<KubernetesObject>(kubectl, "persistentvolumeclaims", ...where));
   // Skip PVCs that the user has already deleted, and that only remain because a pod uses them.
   const claims = all.filter(
     (claim) => valueAt(claim, ["status", "phase"]) === "Bound" && !valueAt(claim.metadata, ["deletionTimestamp"]),

@@ -5,11 +5,12 @@
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { explained } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
 import { readLive } from "../../charts/dry-run.ts";
 import { idOf, isDefinition, normalized, objectsIn, titleOf } from "../../charts/manifest.ts";
 import { decodeRecord, type HelmRecord, readRecords } from "../../clients/helm-storage.ts";
-import { withKubectl } from "../../clients/kubectl.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import { knownInputs } from "../../hooks/plain-inputs.ts";
 
 type Values = Record<string, unknown>;
@@ -89,9 +90,9 @@ export async function readResourceObject(
   const place = { name: object.metadata.name, namespace: namespaceOf(object) };
   const located = { ...object, metadata: place };
   if (!isRelease(object)) return (await readLive(kubeconfig, [located]))(located);
-  const [record]: HelmRecord[] = await withKubectl(kubeconfig, `cannot read ${labelOf(located)}`, (kubectl) =>
-    readRecords(kubectl, { release: place, except: ["superseded", "uninstalled"] }),
-  );
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  const records = readRecords(kubectl, { release: place, except: ["superseded", "uninstalled"] });
+  const [record]: HelmRecord[] = await explained(`cannot read ${labelOf(located)}`, records);
   if (!record) return undefined;
   const items = objectsIn(decodeRecord(record).manifest ?? "").map((each) => normalized(each, place.namespace));
   return { ...object, metadata: { ...place, uid: uidOf(record) } as KubernetesObject["metadata"], items };

@@ -5,7 +5,8 @@
 import { hintedStack } from "../../../config/hint-context.ts";
 import { bestEffort } from "../../../model/observation.ts";
 import { requireWithin } from "../../../util/wait.ts";
-import { Operation, type Tools } from "../../clients/cluster-tools.ts";
+import type { Tools } from "../../clients/live-cluster.ts";
+import { Operation } from "../../clients/operation.ts";
 import { adviceFor, adviceText, largerQuotaHint } from "../../etcd/advice.ts";
 import { alarmIn, disarmNoSpace, isOnlyFull } from "../../etcd/alarms.ts";
 import { type EtcdState, leaderLast, type Member, readEtcd } from "../../etcd/members.ts";
@@ -32,7 +33,7 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
 
   /** @throws Error if the gate refuses a member, or etcd still has an alarm afterwards */
   run(): Promise<Defragmented> {
-    return this.lock.use(() => this.tools.use((tools) => this.defragmentAll(tools)));
+    return this.lock.use(async () => this.defragmentAll(await this.live.connect()));
   }
 
   private async defragmentAll(tools: Tools): Promise<Defragmented> {

@@ -7,7 +7,7 @@
 import { messageOf } from "../../../model/message.ts";
 import { observe } from "../../../model/observation.ts";
 import { pause, requireWithin, tryUntil } from "../../../util/wait.ts";
-import type { OperationOptions } from "../../clients/cluster-tools.ts";
+import type { OperationOptions } from "../../clients/operation.ts";
 import { type NodeAddress, problemOf, type Talosctl } from "../../clients/talosctl.ts";
 import { endpointHostIn, vipsIn } from "../../health/vip.ts";
 

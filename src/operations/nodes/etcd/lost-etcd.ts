@@ -3,7 +3,7 @@ import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
 import { observe } from "../../../model/observation.ts";
 import { etcdState } from "../../clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../../clients/cluster-nodes.ts";
-import { ClusterTools, type Tools } from "../../clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../../clients/live-cluster.ts";
 import { clusterInState } from "../../observed/deployed-nodes.ts";
 import { findMachine } from "../../observed/find-machine.ts";
 import { createdIn, gateNodesOf } from "../running-cluster.ts";
@@ -28,7 +28,7 @@ export async function hasLostEtcd(facts: ClusterFacts, deployed: Deployed): Prom
   const isLost = async ({ name }: GateNode): Promise<boolean> => {
     const node = planned.find((each) => each.name === name);
     if (!node || machines.has(name)) return node !== undefined;
-    const data = await observe(() => new ClusterTools(cluster).use((tools) => dataOf(node, tools)));
+    const data = await observe(async () => dataOf(node, await new LiveCluster(cluster).connect()));
     return data.isKnown && (data.value === "unconfigured" || data.value === "empty");
   };
   const lost = await Promise.all(controlPlanesOf(cluster.nodes).map(isLost));

@@ -10,9 +10,11 @@ import { bestEffort } from "../../../model/observation.ts";
 import { refused } from "../../../model/verdict.ts";
 import { whileAnswering } from "../../../util/idle-timeout.ts";
 import { requireWithin, type Unmet } from "../../../util/wait.ts";
+import { offlineMembers } from "../../clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions, offlineMembers, type Tools } from "../../clients/cluster-tools.ts";
 import { alarmTypes } from "../../clients/etcd-status.ts";
+import type { Tools } from "../../clients/live-cluster.ts";
+import { Operation, type OperationOptions } from "../../clients/operation.ts";
 import { editedConfiguration } from "../../configuration/edited-configuration.ts";
 import { AlarmError, alarmIn, disarmNoSpace, isOnlyFull } from "../../etcd/alarms.ts";
 import {
@@ -53,7 +55,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
    * @throws AlarmError if the stack file does not repair it
    */
   run(): Promise<void> {
-    this.started ??= this.tools.use(async (tools) => {
+    this.started ??= this.live.connect().then(async (tools) => {
       const state = await readEtcd(this.options.cluster, tools.talosctl);
       const alarm = alarmIn(state, this.options.cluster.name);
       if (!alarm) return;
@@ -73,7 +75,8 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
   /** Reports what {@link run} will do, once in a preview. */
   async preview(): Promise<void> {
     const { cluster, log } = this.options;
-    const describe = async ({ talosctl }: Tools): Promise<void> => {
+    const describe = async (): Promise<void> => {
+      const { talosctl } = await this.live.connect();
       if (alarmTypes(await readEtcdHealth(cluster.nodes, talosctl)).length === 0) return;
       const state = await readEtcd(cluster, talosctl);
       const [alarm, members] = [alarmIn(state, cluster.name), await this.plan(state)];
@@ -92,7 +95,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       log(`${alarm.problem}; ${stableText}`, { effects: ["reboot"], nodes, stableText });
     };
     // Ignore a failure: previews often run without access to the nodes, and `up` checks for an alarm again.
-    if (!cluster.isNew) this.previewed ??= bestEffort(whileAnswering(() => this.tools.use(describe)));
+    if (!cluster.isNew) this.previewed ??= bestEffort(whileAnswering(describe));
     await this.previewed;
   }
 
@@ -125,7 +128,10 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
     const alarm = alarmIn(await disarmNoSpace(cluster, tools.talosctl), cluster.name);
     if (alarm) return log(`the control plane nodes have the larger quota, but ${alarm.message}`);
     for (const { node } of members) {
-      await this.waitFor(node, async () => nodeReasons(node, tools.talosctl, await tools.kubectl()));
+      await this.waitFor(node, async () => {
+        await tools.kubeconfig();
+        return nodeReasons(node, tools.talosctl, tools.kubernetes);
+      });
     }
   }
 
@@ -151,7 +157,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
 
   private waitFor(node: GateNode, reasons: () => Promise<Unmet[]>): Promise<void> {
     const { healthTimeoutSeconds, progress } = this.options;
-    return requireWithin(healthTimeoutSeconds, waitingFor(node, this.tools, progress, reasons));
+    return requireWithin(healthTimeoutSeconds, waitingFor(node, this.live, progress, reasons));
   }
 }
 

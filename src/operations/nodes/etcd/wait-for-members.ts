@@ -4,7 +4,7 @@
 
 import { observe } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../clients/cluster-nodes.ts";
-import type { OperationOptions } from "../../clients/cluster-tools.ts";
+import type { OperationOptions } from "../../clients/operation.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { isMemberOn } from "../../etcd/learners.ts";
 import { memberStates } from "../../health/health.ts";

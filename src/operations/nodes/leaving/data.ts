@@ -3,7 +3,8 @@
 import { type Observation, observe } from "../../../model/observation.ts";
 import { offlineNames } from "../../../model/offline.ts";
 import { requireWithin, tryUntil, type Unmet } from "../../../util/wait.ts";
-import type { OperationOptions, RecoveryOptions, Tools } from "../../clients/cluster-tools.ts";
+import type { KubernetesAccess, Tools } from "../../clients/live-cluster.ts";
+import type { OperationOptions, RecoveryOptions } from "../../clients/operation.ts";
 import { reporting } from "../../clients/progress.ts";
 import type { NodeAddress } from "../../clients/talosctl.ts";
 import { type DiskPlan, type Erasure, volumeLoss } from "../../guards/volume-loss.ts";
@@ -42,7 +43,7 @@ export async function findLoss(
   const loss = lossOf({ node: name, keepsDataDisks }, seen, options);
   const clusters = new Set(own.flatMap(({ reportedBy }) => reportedBy ?? []));
   if (loss || !awaitsReport || keepsDataDisks || clusters.size === 0) return loss;
-  const poll = async (): Promise<Unmet[]> => unchangedReports((await tools.kubectl()).kubectl, [...clusters]);
+  const poll = (): Promise<Unmet[]> => unchangedReports(tools.kubectl, [...clusters]);
   const report = reporting(`waiting before ${name} is removed`, options.progress, poll);
   await requireWithin(options.healthTimeoutSeconds, report);
   return findLoss(node, options, tools, { awaitsReport: false });
@@ -55,20 +56,19 @@ export function lossOf(erasure: Erasure, seen: Observation<VolumeCopies>, option
   return volumeLoss(seen, { ...erasure, leaving, trustedVolumeDrivers });
 }
 
-export async function copiesIn({ cluster }: DataOptions, { kubectl }: Tools): Promise<VolumeCopies> {
-  return readVolumeCopies((await kubectl()).kubectl, offlineNames(cluster));
+export function copiesIn({ cluster }: DataOptions, { kubectl }: KubernetesAccess): Promise<VolumeCopies> {
+  return readVolumeCopies(kubectl, offlineNames(cluster));
 }
 
 /** Waits for replicas to recover before a node is replaced, as before a reboot. Returns those that have not. */
-export async function waitForReplicas(name: string, options: DataOptions, { kubectl }: Tools): Promise<string[]> {
+export async function waitForReplicas(name: string, options: DataOptions, tools: Tools): Promise<string[]> {
   const { requireReady, cluster, healthTimeoutSeconds, progress } = options;
   if (!requireReady || cluster.isNew) return [];
   const recovery = new Recovery(options);
   const poll = reporting(`waiting before ${name} is replaced`, progress, async () => {
-    const api = await kubectl();
-    const seen = (await api.nodes()).find((node) => node.name === name);
+    const seen = (await tools.kubernetes.nodes()).find((node) => node.name === name);
     // Don't wait if the node is down, or drained by an interrupted run, because its replicas cannot recover then.
-    return seen?.ready && !seen.cordonedByRun ? await recovery.reasons(api.kubectl) : [];
+    return seen?.ready && !seen.cordonedByRun ? await recovery.reasons(tools.kubectl) : [];
   });
   return tryUntil(poll, healthTimeoutSeconds);
 }

@@ -2,9 +2,10 @@
 
 import { shortName } from "../../../model/node-names.ts";
 import { requireWithin } from "../../../util/wait.ts";
-import { bootstrapState } from "../../clients/bootstrap-state.ts";
+import { bootstrapState, isUnbootstrapped } from "../../clients/bootstrap-state.ts";
+import { offlineMembers } from "../../clients/cluster-description.ts";
 import type { GateNode } from "../../clients/cluster-nodes.ts";
-import { ClusterTools, type OperationOptions, offlineMembers } from "../../clients/cluster-tools.ts";
+import type { OperationOptions } from "../../clients/operation.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { removeCorruptMember } from "../../etcd/corrupt-member.ts";
 import { readEtcdHealth, withHealth } from "../../health/health.ts";
@@ -59,7 +60,7 @@ async function decide(node: NodeAddress, facts: EtcdFacts, options: Options, tal
     case "ownEtcd":
       return again({ ownEtcd: await bootstrapState([node], talosctl) });
     case "areOthersEmpty":
-      return again({ areOthersEmpty: await new ClusterTools(options.cluster).notBootstrapped(talosctl) });
+      return again({ areOthersEmpty: await isUnbootstrapped({ cluster: options.cluster, talosctl }) });
   }
 }
 

@@ -4,8 +4,9 @@ import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import { observe } from "../../../model/observation.ts";
 import { tryUntil } from "../../../util/wait.ts";
-import type { OperationOptions, Tools } from "../../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../../clients/kubernetes-nodes.ts";
+import type { Tools } from "../../clients/live-cluster.ts";
+import type { OperationOptions } from "../../clients/operation.ts";
 import { type NodeAddress, OtherMachine } from "../../clients/talosctl.ts";
 import { uncordonAfter, waitUntilDetached } from "../../gate/drain.ts";
 import { type DrainOptions, evictPods } from "../../gate/evict-pods.ts";
@@ -19,22 +20,21 @@ type Options = DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "r
 export async function drainLeaving(
   name: string,
   options: Options,
-  { kubectl }: Tools,
+  { kubernetes }: Tools,
 ): Promise<KubernetesNodes | undefined> {
   const { drainTimeoutSeconds, requireReady, log } = options;
   let cordonedBy: KubernetesNodes | undefined;
   try {
-    const api = await kubectl();
-    const seen = (await api.nodes()).find((node) => node.name === name);
+    const seen = (await kubernetes.nodes()).find((node) => node.name === name);
     if (!seen) return undefined;
     if (!seen.cordoned) {
-      await api.cordon(name);
-      cordonedBy = api;
+      await kubernetes.cordon(name);
+      cordonedBy = kubernetes;
     }
     if (seen.ready) {
-      await evictPods(name, api, options);
+      await evictPods(name, kubernetes, options);
       // Pods can only use their volumes on another node after these are detached.
-      await waitUntilDetached(name, api, drainTimeoutSeconds);
+      await waitUntilDetached(name, kubernetes, drainTimeoutSeconds);
     } else log(`${name} is not ready, so Kubernetes must move its pods`);
   } catch (error) {
     if (requireReady) throw cordonedBy ? await uncordonAfter(error, name, cordonedBy) : error;
@@ -47,9 +47,9 @@ export async function drainLeaving(
  * Deletes the Node object, which Kubernetes keeps without a cloud provider. Retries, because after a control plane node
  * has left etcd, it can take some time until another one takes over the virtual IP.
  */
-export async function deleteFromKubernetes(name: string, options: Options, { kubectl }: Tools): Promise<void> {
+export async function deleteFromKubernetes(name: string, options: Options, { kubernetes }: Tools): Promise<void> {
   const { healthTimeoutSeconds, requireReady, log } = options;
-  const reasons = await tryUntil(async () => (await kubectl()).deleteNode(name), healthTimeoutSeconds);
+  const reasons = await tryUntil(() => kubernetes.deleteNode(name), healthTimeoutSeconds);
   if (reasons.length === 0) return;
   if (requireReady) throw new Error(reasons.join("; "));
   log(

@@ -7,7 +7,7 @@ import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import type { VmAddress } from "../../../proxmox/vms/vm-control.ts";
 import { isBootImage, noImage, VmDrives } from "../../../proxmox/vms/vm-drive.ts";
 import { waitUntil } from "../../../util/wait.ts";
-import { Operation, type OperationOptions } from "../../clients/cluster-tools.ts";
+import { Operation, type OperationOptions } from "../../clients/operation.ts";
 import { ownVmsOf } from "../../observed/planned-vms.ts";
 import type { PlannedNode } from "../../observed/vm-claims.ts";
 
@@ -36,16 +36,15 @@ export class BootImages extends Operation<BootImagesOptions> {
     const files = await Promise.all(vms.map((vm) => observe(() => this.drives.read(vm))));
     const loaded = vms.filter((_, index) => files[index]?.isKnown && isBootImage(files[index].value));
     if (loaded.length === 0) return [];
-    const installed = await observe(() =>
-      this.tools.use(async ({ talosctl }) => {
-        const found = this.options.cluster.nodes.map(async (node) => {
-          const vm = loaded.find((each) => each.node === node.name);
-          const status = vm && (await observe(() => talosctl.machineStatus(node)));
-          return vm && status?.isKnown && installedStages.includes(status.value.stage) ? [vm] : [];
-        });
-        return (await Promise.all(found)).flat();
-      }),
-    );
+    const installed = await observe(async () => {
+      const { talosctl } = await this.live.connect();
+      const found = this.options.cluster.nodes.map(async (node) => {
+        const vm = loaded.find((each) => each.node === node.name);
+        const status = vm && (await observe(() => talosctl.machineStatus(node)));
+        return vm && status?.isKnown && installedStages.includes(status.value.stage) ? [vm] : [];
+      });
+      return (await Promise.all(found)).flat();
+    });
     return installed.isKnown ? installed.value : [];
   }
 

@@ -11,7 +11,7 @@ import { hasStatus } from "../../../model/request-error.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { proxmoxFailedWith } from "../../../proxmox/errors.ts";
 import { addressOf } from "../../../proxmox/vms/vm-volumes.ts";
-import { ClusterTools } from "../../clients/cluster-tools.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import { hookLog, resourceHook } from "../../hooks/hooks.ts";
 import { clusterInState } from "../../observed/deployed-nodes.ts";
 import { type Erasure, erasureOf, outlivesVm } from "../../observed/storage/erased-claims.ts";
@@ -28,7 +28,7 @@ interface Sources {
   configurationOf: (node: string) => Promise<string>;
 }
 
-const answerMs = 120_000;
+const answerSeconds = 120;
 
 export function withErasureMarks(
   name: string,
@@ -46,9 +46,9 @@ export function withErasureMarks(
     const nodes = cluster.nodes.filter((each) => each.name !== node);
     if (!nodes.some(({ role }) => role === "controlplane"))
       return beforeErasure(erasureFolder, node, erasure, undefined);
-    const tools = new ClusterTools({ ...cluster, talos, nodes }, AbortSignal.timeout(answerMs));
+    const live = new LiveCluster({ ...cluster, talos, nodes }, { seconds: answerSeconds });
     // A failure only warns, because Kubernetes can need this node to answer again.
-    await beforeErasure(erasureFolder, node, erasure, { withTools: (work) => tools.use(work), warn });
+    await beforeErasure(erasureFolder, node, erasure, { live, warn });
   };
   const created = resourceHook(`${name}-new-disks`, async ({ name: node, newInputs = {} }) => {
     const [before, record] = [deployed.nodes.get(node), deployed.vmRecords?.vms[node]];

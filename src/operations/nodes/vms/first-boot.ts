@@ -14,8 +14,8 @@ import type { NewVms } from "../../guards/deployed-stack.ts";
 import { type Answer, answerOf } from "../../observed/liveness/talos-probe.ts";
 
 interface FirstBootOptions {
-  /** Runs `work` with a function that asks the Talos API of a node. */
-  withProbe: <T>(work: (probe: (node: NodeAddress) => Promise<Answer>) => Promise<T>) => Promise<T>;
+  /** Returns a function that asks the Talos API of a node. */
+  createProbe: () => Promise<(node: NodeAddress) => Promise<Answer>>;
   /** Knows which VMs this run has created. @default no VM is reset */
   newVms?: NewVms;
   vms: Pick<VmControl, "reset">;
@@ -98,15 +98,15 @@ export class FirstBoots {
    * as silence.
    */
   private async silence(node: NodeAddress, seconds: number): Promise<string | undefined> {
-    const { withProbe, progress } = this.options;
-    const [reason] = await withProbe((probe) => {
-      const poll = async (): Promise<Unmet[]> => {
-        const answer = await probe(node);
-        const isSilent = answer.kind === "silent" || answer.kind === "closed";
-        return isSilent ? [{ text: answer.reason, phase: "its VM is booting", summary: "Talos does not answer" }] : [];
-      };
-      return waitUntil(reporting(`waiting for ${node.name}`, progress, poll), seconds);
-    });
+    const { createProbe, progress } = this.options;
+    // Inside the wait, a missing tool would count as silence, and the VM would be reset.
+    const probe = await createProbe();
+    const poll = async (): Promise<Unmet[]> => {
+      const answer = await probe(node);
+      const isSilent = answer.kind === "silent" || answer.kind === "closed";
+      return isSilent ? [{ text: answer.reason, phase: "its VM is booting", summary: "Talos does not answer" }] : [];
+    };
+    const [reason] = await waitUntil(reporting(`waiting for ${node.name}`, progress, poll), seconds);
     return reason;
   }
 

@@ -9,7 +9,8 @@
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { shutdownSeconds, VmControl } from "../../../proxmox/vms/vm-control.ts";
 import { requireUnlocked } from "../../../proxmox/vms/vm-lock.ts";
-import { ClusterTools, type OperationOptions } from "../../clients/cluster-tools.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
+import type { OperationOptions } from "../../clients/operation.ts";
 import type { NodeAddress } from "../../clients/talosctl.ts";
 import { describePowerLoss, stopVm } from "../../gate/stop-node.ts";
 
@@ -23,7 +24,7 @@ export async function stopEmptied(
   // Check the VM's lock again, because a backup can have begun during the drain.
   await requireUnlocked(api, await vms.locate({ vmId }), `${node.name} was not replaced`, log);
   // Discard the warning that Talos may drain first: a replaced node often does not answer, and has nothing to drain.
-  const options = { tools: new ClusterTools(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
+  const options = { live: new LiveCluster(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
   await vms.disableAfterHaError({ vmId });
   if ((await stopVm(node, await vms.locate({ vmId }), options)) === "clean") return;
   log(describePowerLoss([node.name], shutdownSeconds));

@@ -2,9 +2,10 @@
 
 import { type Observation, observe } from "../../../model/observation.ts";
 import { waitUntil } from "../../../util/wait.ts";
+import type { RunningCluster } from "../../clients/cluster-description.ts";
 import { controlPlanesOf } from "../../clients/cluster-nodes.ts";
-import type { RunningCluster, Tools } from "../../clients/cluster-tools.ts";
 import { listObjects } from "../../clients/kubectl.ts";
+import type { Tools } from "../../clients/live-cluster.ts";
 import type { NodeObject } from "../../clients/objects.ts";
 import type { NodeAddress } from "../../clients/talosctl.ts";
 import { type Answer, answerOf, isFaulty } from "./talos-probe.ts";
@@ -89,7 +90,7 @@ async function hasQuorum({ nodes }: Cluster, { talosctl }: Asking): Promise<bool
 /** A kubelet sets `Ready` to true or false. Kubernetes sets it to unknown when the kubelet has stopped. */
 async function readKubelets({ kubectl }: Asking): Promise<Map<string, boolean>> {
   const reporting = new Map<string, boolean>();
-  for (const { metadata, status } of await listObjects<NodeObject>((await kubectl()).kubectl, "nodes")) {
+  for (const { metadata, status } of await listObjects<NodeObject>(kubectl, "nodes")) {
     const ready = status?.conditions?.find(({ type }) => type === "Ready")?.status ?? "Unknown";
     if (ready !== "Unknown") reporting.set(metadata.name, ready === "True");
   }

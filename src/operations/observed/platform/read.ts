@@ -9,7 +9,8 @@ import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { deployedReleaseNames, unfinishedReleases } from "../../clients/helm-storage.ts";
-import { type Kubectl, listObjects, withKubectl } from "../../clients/kubectl.ts";
+import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import { judgePlatform } from "./causes.ts";
 import { certificateProblem, isCertificate, issuanceTypes } from "./certificates.ts";
 import { hasLostDns } from "./cluster-dns.ts";
@@ -63,7 +64,7 @@ export function observePlatformWith(
   expected: ExpectedPlatform,
   secrets: () => Promise<readonly string[]>,
 ): Promise<PlatformHealth> {
-  return withKubectl(kubeconfig, "cannot read the add-ons", (kubectl) => observePlatform(kubectl, expected, secrets));
+  return observePlatform(LiveCluster.at(kubeconfig).kubectl, expected, secrets);
 }
 
 export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): PlatformHealth {

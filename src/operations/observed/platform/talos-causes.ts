@@ -2,13 +2,14 @@
  * Adds the faults that only Talos knows, such as failing NTP or DNS, to the root causes in a cluster's health report.
  */
 import { observe } from "../../../model/observation.ts";
-import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
+import type { RunningCluster } from "../../clients/cluster-description.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import { diagnoseNodes, diagnoseUplink, isFault } from "../node-causes.ts";
 import { stateOf } from "./causes.ts";
 import { foreignText } from "./foreign-text.ts";
 import type { Cause, PlatformHealth } from "./types.ts";
 
-const answerMs = 30_000;
+const answerSeconds = 30;
 
 /**
  * Diagnoses a few nodes that are not ready, and checks DNS and NTP on one ready node. Another step of `status` reports
@@ -17,11 +18,10 @@ const answerMs = 30_000;
 export async function readTalosCauses(cluster: RunningCluster, isReady: (node: string) => boolean): Promise<Cause[]> {
   const unready = cluster.nodes.filter(({ name }) => !isReady(name));
   const ready = cluster.nodes.findLast(({ name }) => isReady(name));
-  const found = await observe(() =>
-    new ClusterTools(cluster, AbortSignal.timeout(answerMs)).use(({ talosctl }) =>
-      Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl) : []]),
-    ),
-  );
+  const found = await observe(async () => {
+    const { talosctl } = await new LiveCluster(cluster, { seconds: answerSeconds }).connect();
+    return Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl) : []]);
+  });
   // A failure here means that talosctl cannot run at all. Report nothing, because the etcd check already reports that.
   if (!found.isKnown) return [];
   return found.value

@@ -7,25 +7,26 @@
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
-import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
+import type { RunningCluster } from "../../clients/cluster-description.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { readUserVolumes, type UserVolume } from "../storage/volume-mounts.ts";
 import { foreignText } from "./foreign-text.ts";
 import type { Cause } from "./types.ts";
 
 const nodesAtOnce = 8;
-const answerMs = 60_000;
+const answerSeconds = 60;
 
 /** Checks the named nodes. Never throws: a node that does not answer gets a cause with the state `unknown`. */
 export async function readVolumeCauses(cluster: RunningCluster, names: readonly string[]): Promise<Cause[]> {
   const nodes = cluster.nodes.filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return [];
-  return new ClusterTools(cluster, AbortSignal.timeout(answerMs))
-    .use(({ talosctl }) => mapConcurrently(nodes, nodesAtOnce, (node) => volumeCausesOf(node, talosctl)))
-    .then(
-      (found) => found.flat(),
-      (error: unknown) => nodes.map((node) => unread(node, error)),
-    );
+  try {
+    const { talosctl } = await new LiveCluster(cluster, { seconds: answerSeconds }).connect();
+    return (await mapConcurrently(nodes, nodesAtOnce, (node) => volumeCausesOf(node, talosctl))).flat();
+  } catch (error) {
+    return nodes.map((node) => unread(node, error));
+  }
 }
 
 /** @param wanted names of the volumes that count, even if Talos does not list them yet. @default all that it lists */

@@ -1,7 +1,8 @@
 /** Reads the volumes of a cluster, with the chart or the object that their claims are deleted with. */
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { withKubectl } from "../../clients/kubectl.ts";
+import { explained } from "../../../model/message.ts";
+import { LiveCluster } from "../../clients/live-cluster.ts";
 import type { ClaimObject, VolumeObject } from "../../clients/objects.ts";
 import { driverOf, listVolumes } from "../../clients/persistent-volumes.ts";
 import { originOf } from "../origin.ts";
@@ -29,16 +30,14 @@ export interface Volume {
  * Reads all volumes that have or had a claim.
  * @throws Error that begins with `purpose` and ends with the output of kubectl
  */
-export function readVolumes(kubeconfig: KubeconfigText, purpose: string): Promise<Volume[]> {
-  return withKubectl(kubeconfig, purpose, async (kubectl) => {
-    const { volumes, claims } = await listVolumes(kubectl);
-    const bound = claims.filter(({ status }) => status?.phase === "Bound");
-    const used = new Set(bound.map(({ spec }) => spec?.volumeName));
-    return [
-      ...bound.map((claim) => boundVolume(claim, volumes)),
-      ...volumes.flatMap((volume) => (used.has(volume.metadata.name) ? [] : keptVolume(volume))),
-    ];
-  });
+export async function readVolumes(kubeconfig: KubeconfigText, purpose: string): Promise<Volume[]> {
+  const { volumes, claims } = await explained(purpose, listVolumes(LiveCluster.at(kubeconfig).kubectl));
+  const bound = claims.filter(({ status }) => status?.phase === "Bound");
+  const used = new Set(bound.map(({ spec }) => spec?.volumeName));
+  return [
+    ...bound.map((claim) => boundVolume(claim, volumes)),
+    ...volumes.flatMap((volume) => (used.has(volume.metadata.name) ? [] : keptVolume(volume))),
+  ];
 }
 
 function boundVolume(claim: ClaimObject, volumes: readonly VolumeObject[]): Volume {

@@ -17,7 +17,7 @@ import { keepClaims } from "../../../operations/charts/kept-claims.ts";
 import { maskOf } from "../../../operations/charts/secrecy.ts";
 import { reportChartChanges } from "../../../operations/hooks/chart-report.ts";
 import { hookLog, sendReport } from "../../../operations/hooks/hooks.ts";
-import { downstreamKubeconfig, NoCredentialsError } from "../../../operations/managed/running-cluster.ts";
+import { downstreamKubeconfig, NoCredentialsError } from "../../../operations/managed/downstream-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { isMocked } from "../../../operations/sdk-patches/mock-monitor.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";

@@ -1,5 +1,5 @@
-import type { DataContext, RollBackContext } from "../../../../src/features/backups/operations/data/types.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import type { RollBackContext } from "../../../../src/features/backups/operations/data/types.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { openRig } from "../talos/operations-rig.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
@@ -16,15 +16,7 @@ export async function openVolumeRig() {
     "snapshot.storage.k8s.io/v1/VolumeSnapshotClass": false,
   });
   const warnings: string[] = [];
-  const closed = Promise.withResolvers<void>();
-  const kubectl = await new Promise<DataContext["kubectl"]>((resolve, reject) => {
-    new ClusterTools(rig.options.cluster)
-      .use(async (tools) => {
-        resolve((await tools.kubectl()).kubectl);
-        await closed.promise;
-      })
-      .catch(reject);
-  });
+  const { kubectl } = new LiveCluster(rig.options.cluster);
   const context: RollBackContext = {
     cluster: "luna",
     kubectl,
@@ -46,7 +38,6 @@ export async function openVolumeRig() {
     /** Runs the controllers first. */
     list: (type: string) => talos.kubernetes()?.list(rig.machineOf("node11").active?.clusterId ?? "", type) ?? [],
     close(): void {
-      closed.resolve();
       close();
       rig.close();
     },

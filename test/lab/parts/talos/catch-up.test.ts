@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { aboutStack } from "../../../../src/config/hint-context.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { CatchUp } from "../../../../src/operations/upgrade/catch-up.ts";
 import { Upgrade } from "../../../../src/operations/upgrade/upgrade.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
@@ -20,7 +20,9 @@ describe("the search for nodes that are behind their release", () => {
     marks = {},
     isInUpgrade = false,
   ): Promise<{ behind: string[]; calls: number; text: string }> {
-    const seen = await new ClusterTools(rig.options.cluster).use(async ({ kubectl }) => (await kubectl()).nodes());
+    const seen = await new LiveCluster(rig.options.cluster)
+      .connect()
+      .then(async ({ kubernetes }) => kubernetes.nodes());
     const nodes = new Map([
       ["node21", { talos, kubernetes: "1.31.4", installer: installerOf(talos), isDeployed: true }],
     ]);
@@ -105,7 +107,7 @@ describe("a control plane that was rolled back", () => {
       upgrade: (_, { skipsKubernetes }) => new Upgrade({ ...options, isNew, skipsKubernetes }).run().then(afterUpgrade),
       report: () => {},
     });
-    const seen = await new ClusterTools(options.cluster).use(async ({ kubectl }) => (await kubectl()).nodes());
+    const seen = await new LiveCluster(options.cluster).connect().then(async ({ kubernetes }) => kubernetes.nodes());
     const behind = await catchUp.find(seen);
     if (behind.length > 0) await catchUp.run(behind);
     return behind.map(({ name }) => name);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
 import { listType } from "../../../../src/operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { controllerProblem } from "../../../../src/operations/observed/platform/controller-status.ts";
 import type { SeenObject } from "../../../../src/operations/observed/platform/types.ts";
 import { openRig } from "./operations-rig.ts";
@@ -19,10 +19,10 @@ it("a new Ceph cluster is not healthy on an old disk, until the manual's wipe ha
   api.define({ "ceph.rook.io/v1/CephBlockPool": true });
   api.create({ apiVersion: "ceph.rook.io/v1", kind: "CephBlockPool", metadata, spec: { replicated: { size: 1 } } });
   const problemAfter = (wipe: string) =>
-    new ClusterTools(rig.options.cluster).use(async ({ talosctl, kubectl }) => {
+    new LiveCluster(rig.options.cluster).connect().then(async ({ talosctl, kubectl }) => {
       await talosctl.call(rig.options.cluster.nodes[1] ?? assert.fail(), wipe.split(" "));
       await rig.lab.world.clock.sleep(120_000);
-      const [cluster] = await listType<SeenObject>((await kubectl()).kubectl, "cephclusters.ceph.rook.io");
+      const [cluster] = await listType<SeenObject>(kubectl, "cephclusters.ceph.rook.io");
       return controllerProblem(cluster ?? assert.fail());
     });
   try {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Backup } from "../../../../src/features/backups/operations/backup.ts";
 import { Restore } from "../../../../src/features/backups/operations/restore/restore.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { smallerQuotaProblem } from "../../../../src/operations/etcd/smaller-quota.ts";
 import { readEtcdSummary } from "../../../../src/operations/etcd/summary.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
@@ -184,7 +184,7 @@ describe("the space and the alarms of etcd", () => {
     corrupt("node13");
     const cluster = withOffline("node13");
     const { advice } = (await readEtcdSummary(cluster)) ?? {};
-    await new ClusterTools(cluster).use(async ({ talosctl }) => {
+    await new LiveCluster(cluster).connect().then(async ({ talosctl }) => {
       for (const [, address = "", line = ""] of advice?.remedy.matchAll(/-e (\S+) (etcd [^`]+)/g) ?? [])
         await talosctl.call({ name: address, address }, line.split(" "));
     });

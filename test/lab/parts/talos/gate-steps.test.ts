@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { outage } from "../../../../src/lab/talos/outages.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { quorumReasons, readEtcdHealth } from "../../../../src/operations/health/health.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
@@ -13,7 +13,7 @@ describe("the steps of the gate", () => {
   afterEach(() => rig.close());
 
   const nodeOf = (name: string) => rig.options.cluster.nodes.find((node) => node.name === name) ?? assert.fail();
-  const withTools = (work) => new ClusterTools(rig.options.cluster).use(work);
+  const withTools = (work) => new LiveCluster(rig.options.cluster).connect().then(work);
   const powerOff = (name: string) => rig.lab.talos.api.machines.powerOff(rig.machineOf(name).hardware.key);
   const gateWith = (options = {}) => new Gate({ ...rig.options, healthTimeoutSeconds: 10, ...options });
   /** Replicas that never recover. */
@@ -55,8 +55,7 @@ describe("the steps of the gate", () => {
 
   it("notes the boot and the containers that must be gone after a reboot", async () => {
     const update = { reboot: true, cordoned: false };
-    const read = () =>
-      withTools(async ({ kubectl }) => Promise.all([(await kubectl()).nodes(), (await kubectl()).mirrorPods()]));
+    const read = () => withTools(async ({ kubernetes }) => Promise.all([kubernetes.nodes(), kubernetes.mirrorPods()]));
     await withTools((tools) => gateWith().enter(nodeOf("node12"), tools, update, { trial: "none" }));
     const [nodes, pods] = await read();
     const { bootId, pending } = nodes.find(({ name }) => name === "node12");
@@ -70,7 +69,7 @@ describe("the steps of the gate", () => {
     async function containersWith(formerName: string) {
       const update = { reboot: true, cordoned: false, formerName };
       await withTools(async (tools) => {
-        const api = await tools.kubectl();
+        const api = tools.kubernetes;
         const [pods, names] = [await api.mirrorPods(), ["first", "second"]];
         api.mirrorPods = async (container = names.shift()) => pods.map((pod) => ({ ...pod, container }));
         await gateWith().enter(nodeOf("node12"), tools, update, { trial: "none" });
@@ -96,7 +95,7 @@ describe("the steps of the gate", () => {
   });
 
   it("keeps the cordon of a user through a change of the VM", async () => {
-    await withTools(async ({ kubectl }) => (await kubectl()).kubectl("cordon", "node21"));
+    await withTools(async ({ kubectl }) => kubectl("cordon", "node21"));
     const gate = gateWith();
     await withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: false }));
     await gate.leave("node21");
@@ -129,7 +128,7 @@ describe("the steps of the gate", () => {
   });
 
   it("refuses the reboot of a node whose Talos API does not answer, unless the user cuts its power", async () => {
-    await withTools(async ({ kubectl }) => (await kubectl()).nodes());
+    await withTools(async ({ kubernetes }) => kubernetes.nodes());
     powerOff("node21");
     await assert.rejects(enter(gateWith(), "node21", { reboot: true }), /node21 was not changed/);
     assert.deepEqual(rig.events("node.cordon"), []);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -11,7 +11,7 @@ describe("a power cycle", () => {
   async function hang(suffixes: number[], ...names: string[]): Promise<void> {
     rig = await openRig("v1.13.9", suffixes);
     // The lab registers the nodes at the first request.
-    await new ClusterTools(rig.options.cluster).use(async ({ kubectl }) => (await kubectl()).nodes());
+    await new LiveCluster(rig.options.cluster).connect().then(async ({ kubernetes }) => kubernetes.nodes());
     for (const name of names) rig.lab.talos.power.powerOff(rig.machineOf(name).hardware.key);
     await rig.lab.world.clock.sleep(120_000);
   }

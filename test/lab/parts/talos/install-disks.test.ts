@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { LabDisk } from "../../../../src/lab/talos/interface.ts";
 import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { previewInstallation } from "../../../../src/operations/configuration/first-configuration.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { Installations } from "../../../../src/operations/nodes/installations.ts";
@@ -36,7 +36,7 @@ describe("the disk of an installation", () => {
       ...rig.options,
       cluster: { ...rig.options.cluster, nodes: [{ ...node, ...more }] },
     }).beforeInstall(node.name);
-  const tools = (): ClusterTools => new ClusterTools(rig.options.cluster);
+  const tools = (): LiveCluster => new LiveCluster(rig.options.cluster);
 
   for (const [what, contents, shown] of [
     [
@@ -65,7 +65,9 @@ describe("the disk of an installation", () => {
       const ofName = "the kernel's disk names can change between boots, so";
       await assert.rejects(check(), { message: message.replace(/if you do not need.*otherwise/, ofName) });
       await check({ installDisk: { serial: "S2" } });
-      await tools().use(({ talosctl }) => talosctl.call(node, ["wipe", "disk", "sda", "--insecure"]));
+      await tools()
+        .connect()
+        .then(({ talosctl }) => talosctl.call(node, ["wipe", "disk", "sda", "--insecure"]));
       await check();
     });
   }
@@ -91,7 +93,9 @@ describe("the disk of an installation", () => {
     const refusal = (await preview())?.detail ?? "";
     const ofWholeDisk = await preview({ installDisk: "/dev/sdb" });
     for (const [command] of refusal.matchAll(/wipe [^`]+/g))
-      await tools().use(({ talosctl }) => talosctl.call(node, command.split(" ")));
+      await tools()
+        .connect()
+        .then(({ talosctl }) => talosctl.call(node, command.split(" ")));
     await check();
     assert.match(refusal, /destroys the RAID on sda, sdb/);
     assert.equal(ofWholeDisk?.impact, "refusal");
@@ -140,7 +144,9 @@ describe("the disk of an installation", () => {
         // EPHEMERAL fills the system disk.
         assert.equal((await withVolume('disk.transport == "sata"'))?.impact, "refusal");
         const [command = ""] = refusal.match(/wipe [^`]+/) ?? [];
-        await tools().use(({ talosctl }) => talosctl.call(node, command.split(" ")));
+        await tools()
+          .connect()
+          .then(({ talosctl }) => talosctl.call(node, command.split(" ")));
         assert.equal((await withVolume())?.impact, "none");
         assert.equal(
           (rig.lab.talos.api.machines.get(hardware(21).key) ?? assert.fail()).hardware.disks[0]?.hasCephLabels,
@@ -199,7 +205,9 @@ describe("the disk of an installation", () => {
     const [absence] = await new Rejoin({ ...rig.options, cluster, created }).preview();
     assert.match(absence?.problem ?? "", /would erase \/dev\/sda/);
     for (const each of [node, vm]) {
-      const attempt = tools().use((given) => new Installations(rig.options, given).follow({ node: each }));
+      const attempt = tools()
+        .connect()
+        .then((given) => new Installations(rig.options, given).follow({ node: each }));
       await assert.rejects(attempt, /would erase \/dev\/sda/);
     }
   });

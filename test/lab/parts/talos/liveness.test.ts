@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { requireLost } from "../../../../src/features/rotation/operations/preflight.ts";
-import { ClusterTools, nodeOf, type Tools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { nodeOf } from "../../../../src/operations/clients/cluster-description.ts";
+import { LiveCluster, type Tools } from "../../../../src/operations/clients/live-cluster.ts";
 import { stopWithTalos } from "../../../../src/operations/gate/stop-node.ts";
 import { Renaming } from "../../../../src/operations/nodes/renaming.ts";
 import { lifeOf } from "../../../../src/operations/observed/liveness/liveness.ts";
@@ -18,9 +19,9 @@ describe("signs of life", () => {
   const powerOff = (name: string) => rig.lab.talos.api.machines.powerOff(rig.machineOf(name).hardware.key);
   async function life(change: (tools: Tools) => Partial<Tools> = () => ({})): Promise<string> {
     const { cluster } = rig.options;
-    const [found] = await new ClusterTools(cluster).use((tools) =>
-      lifeOf([worker()], cluster, { ...tools, ...change(tools) }),
-    );
+    const [found] = await new LiveCluster(cluster)
+      .connect()
+      .then((tools) => lifeOf([worker()], cluster, { ...tools, ...change(tools) }));
     return `${found?.state}: ${found?.reason}`;
   }
 
@@ -38,9 +39,9 @@ describe("signs of life", () => {
     rig.machineOf("node21").apiFault = "unreachable";
     let polls = 0;
     const late = ({ kubectl }: Tools) => ({
-      kubectl() {
+      kubectl(...args) {
         if (++polls === 5) powerOff("node21");
-        return kubectl();
+        return kubectl(...args);
       },
     });
     assert.equal(await life(late), "gone: node21 does not answer");
@@ -57,7 +58,7 @@ describe("signs of life", () => {
   it("keep a node from counting as off, as lost, or as replaced by one with another name", async () => {
     const { cluster, log } = rig.options;
     const stop = () =>
-      stopWithTalos(worker(), { tools: new ClusterTools(cluster), vms: {} as VmControl, timeoutSeconds: 5, log });
+      stopWithTalos(worker(), { live: new LiveCluster(cluster), vms: {} as VmControl, timeoutSeconds: 5, log });
     const renaming = new Renaming({
       ...rig.options,
       ...{ former: "node21", node: { ...worker(), name: "spare", maintenanceAddress: "10.0.0.99" } },

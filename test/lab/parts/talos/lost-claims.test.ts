@@ -5,7 +5,8 @@ import { isLostClaim } from "../../../../src/features/backups/operations/data/lo
 import type { BackupItem } from "../../../../src/features/backups/operations/data/types.ts";
 import { listFolder } from "../../../../src/features/backups/operations/volume-folders.ts";
 import { volumeFiles } from "../../../../src/lab/kubernetes/volsync.ts";
-import { ClusterTools, type RunningCluster } from "../../../../src/operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../../src/operations/clients/cluster-description.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import type { ClaimObject } from "../../../../src/operations/clients/objects.ts";
 import { readVolumeCauses } from "../../../../src/operations/observed/platform/volume-causes.ts";
 import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
@@ -21,9 +22,9 @@ describe("PVCs whose copies are gone", () => {
   afterEach(() => rig.close());
 
   async function causes(items: BackupItem[] = [], cluster: RunningCluster = rig.options.cluster): Promise<string> {
-    const found = await new ClusterTools(rig.options.cluster).use(async (tools) =>
-      readLostCauses(cluster, (await tools.kubectl()).kubectl, { cluster: "luna", items }),
-    );
+    const found = await new LiveCluster(rig.options.cluster)
+      .connect()
+      .then(async (tools) => readLostCauses(cluster, tools.kubectl, { cluster: "luna", items }));
     return found.map(({ state, object, reason, next }) => `${state} ${object}: ${reason}; ${next}`).join("\n");
   }
 
@@ -101,7 +102,7 @@ describe("PVCs whose copies are gone", () => {
     const { cluster } = rig.options;
     const without = { ...cluster, nodes: cluster.nodes.filter(({ name }) => name !== "node21") };
     assert.deepEqual([await causes(), await causes([], without)], ["", ""]);
-    await new ClusterTools(cluster).use(async (tools) => (await tools.kubectl()).kubectl("delete", "node", "node21"));
+    await new LiveCluster(cluster).connect().then(async (tools) => tools.kubectl("delete", "node", "node21"));
     assert.equal(await causes(), "");
     assert.match(await causes([], without), /on node21, which the cluster no longer has/);
   });
@@ -134,9 +135,9 @@ describe("PVCs whose copies are gone", () => {
       const machine = rig.machineOf("node21");
       const data = rig.kubernetes().get("v1", "PersistentVolumeClaim", "data", namespace) as ClaimObject;
       const isLost = () =>
-        new ClusterTools(rig.options.cluster).use(async (tools) =>
-          isLostClaim(data, rig.options.cluster, (await tools.kubectl()).kubectl),
-        );
+        new LiveCluster(rig.options.cluster)
+          .connect()
+          .then(async (tools) => isLostClaim(data, rig.options.cluster, tools.kubectl));
       machine.mountFaults = { "u-archive": "error repairing: exit status 2" };
       const error = 'is not mounted: failed to mount "u-archive": error repairing: exit status 2';
       assert.deepEqual(await reasons(), [`its user volume archive ${error}`, `its user volume bulk ${error}`]);

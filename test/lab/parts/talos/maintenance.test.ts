@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Step } from "../../../../src/features/hosts/operations/evacuation.ts";
 import { planMaintenance } from "../../../../src/features/hosts/operations/maintenance.ts";
 import { Resumption } from "../../../../src/features/hosts/operations/resumption.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
 import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
@@ -43,8 +43,8 @@ describe("the maintenance of a host", () => {
   it("lists the PVCs that only the nodes of the host can use", async () => {
     const api = rig.kubernetes();
     const zone = "topology.kubernetes.io/zone";
-    await new ClusterTools(rig.hosted.cluster).use(async (tools) => {
-      const { kubectl } = await tools.kubectl();
+    await new LiveCluster(rig.hosted.cluster).connect().then(async (tools) => {
+      const { kubectl } = tools;
       for (const { name } of rig.hosted.cluster.nodes)
         await kubectl("label", "node", name, `${zone}=${rig.vmOf(name).host}`, "--overwrite");
     });

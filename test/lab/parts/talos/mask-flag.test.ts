@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describeUpgrade } from "../../../../src/model/effects.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("an upgrade to Talos 1.14 of control planes with the flag node-cidr-mask-size", () => {
@@ -16,7 +16,7 @@ describe("an upgrade to Talos 1.14 of control planes with the flag node-cidr-mas
 
   const upgrade = () => rig.upgrade({ to: "v1.14.1", kubernetes: "1.32.10" });
   const flags = () =>
-    new ClusterTools(rig.options.cluster).use(async ({ talosctl }) => {
+    new LiveCluster(rig.options.cluster).connect().then(async ({ talosctl }) => {
       const texts = await Promise.all(rig.options.cluster.nodes.map((node) => talosctl.machineConfiguration(node)));
       return texts.map((text) => text.match(/node-cidr-mask-size.*/g)?.join());
     });

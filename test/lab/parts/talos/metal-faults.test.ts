@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { LabDisk } from "../../../../src/lab/talos/interface.ts";
 import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
 import { writeSystem } from "../../../../src/operations/clients/installer.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { previewInstallation } from "../../../../src/operations/configuration/first-configuration.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { Installations } from "../../../../src/operations/nodes/installations.ts";
@@ -42,7 +42,7 @@ describe("bare metal", () => {
       ...rig.options,
       cluster: { ...rig.options.cluster, nodes: [{ ...node, ...more }] },
     }).beforeInstall(node.name);
-  const withTools = (work) => new ClusterTools(rig.options.cluster).use(work);
+  const withTools = (work) => new LiveCluster(rig.options.cluster).connect().then(work);
 
   describe("that has booted a disk image", () => {
     const card = { name: "mmcblk0", sizeGiB: 32, properties: { transport: "mmc", serial: "CARD" } };

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { outage } from "../../../../src/lab/talos/outages.ts";
-import { ClusterTools, nodeOf } from "../../../../src/operations/clients/cluster-tools.ts";
+import { nodeOf } from "../../../../src/operations/clients/cluster-description.ts";
 import type { KubernetesNodes } from "../../../../src/operations/clients/kubernetes-nodes.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { Removal } from "../../../../src/operations/nodes/removal.ts";
 import { dueNodes, reportingNodes, SetAside } from "../../../../src/operations/offline/isolate.ts";
@@ -18,7 +19,7 @@ describe("an offline node", () => {
   afterEach(() => rig.close());
 
   const withApi = <T>(work: (api: KubernetesNodes) => Promise<T>) =>
-    new ClusterTools(rig.options.cluster).use(async ({ kubectl }) => work(await kubectl()));
+    new LiveCluster(rig.options.cluster).connect().then(async ({ kubernetes }) => work(kubernetes));
   const seen = () => withApi((api) => api.nodes());
   const worker = async () => (await seen()).find(({ name }) => name === "node21") ?? assert.fail();
   const stop = (name: string) => outage("crash", [rig.machineOf(name).hardware.key], 1e9)(rig.lab.world.clock);

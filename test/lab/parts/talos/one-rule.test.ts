@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { timestamp } from "../../../../src/lab/world/clock.ts";
-import { ClusterTools, type Tools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../../../../src/operations/clients/live-cluster.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { NodeMetadata } from "../../../../src/operations/nodes/node-metadata.ts";
 import { findRemaining } from "../../../../src/operations/pending-settings/find-pending.ts";
@@ -42,8 +42,8 @@ describe("a worker that was edited", () => {
   let rig: Rig;
   const worker = { name: "node21", role: "worker", address: address(21) } as const;
   const cluster = () => ({ ...rig.options.cluster, nodes: [...rig.options.cluster.nodes, worker] });
-  const withTools = <T>(work: (tools: Tools) => Promise<T>) => new ClusterTools(cluster()).use(work);
-  const kubectl = (...args: string[]) => withTools(async (tools) => (await tools.kubectl()).kubectl(...args));
+  const withTools = <T>(work: (tools: Tools) => Promise<T>) => new LiveCluster(cluster()).connect().then(work);
+  const kubectl = (...args: string[]) => withTools(async (tools) => tools.kubectl(...args));
   const remaining = async () => (await findRemaining({ stack: "luna", cluster: cluster() })).map(describeRemaining);
   const disksOf = ({ disks = [40] }: File) =>
     disks.map((sizeGiB, index) => ({
@@ -74,7 +74,7 @@ describe("a worker that was edited", () => {
       planned: [{ ...node, settings: file }],
     });
   }
-  const seen = () => withTools(async (tools) => (await tools.kubectl()).nodes());
+  const seen = () => withTools(async (tools) => tools.kubernetes.nodes());
 
   async function create(file: File, suffix = 21): Promise<void> {
     const hardware = { disks: disksOf(file), bootImage: { talosVersion: talos, schematic: "0", platform: "nocloud" } };

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { requireUntainted } from "../../../../src/operations/upgrade/outdated-taint.compat.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the taint of outdated nodes", () => {
   let rig: Rig;
-  const withTools = (work) => new ClusterTools(rig.options.cluster).use(work);
+  const withTools = (work) => new LiveCluster(rig.options.cluster).connect().then(work);
   const taints = () =>
-    withTools(async ({ kubectl }) =>
-      (await (await kubectl()).objects()).flatMap(({ metadata, spec }) =>
+    withTools(async ({ kubernetes }) =>
+      (await kubernetes.objects()).flatMap(({ metadata, spec }) =>
         spec.taints.filter(({ effect }) => effect === "PreferNoSchedule").map(({ key }) => `${metadata.name} ${key}`),
       ),
     );
@@ -27,7 +27,7 @@ describe("the taint of outdated nodes", () => {
   it("is removed without losing a taint that someone else sets at the same time", async () => {
     const [old, slow] = ["orrery/outdated", "slow"].map((key) => ({ key, effect: "PreferNoSchedule" }));
     await withTools(async (tools) => {
-      const api = await tools.kubectl();
+      const api = tools.kubernetes;
       const save = api.saveTaints.bind(api);
       const worker = (await api.objects()).find(({ metadata }) => metadata.name === "node21");
       await save({ ...worker, spec: { taints: [old] } });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Backup } from "../../../../src/features/backups/operations/backup.ts";
 import { Restore } from "../../../../src/features/backups/operations/restore/restore.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { describeAbsence, noWait, readMembership, remedyFor } from "../../../../src/operations/health/absence.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
@@ -19,7 +19,7 @@ describe("control planes with etcd on its own partition", () => {
   afterEach(() => rig.close());
 
   const last = () => rig.options.cluster.nodes[2] ?? assert.fail();
-  const tools = () => new ClusterTools(rig.options.cluster);
+  const tools = () => new LiveCluster(rig.options.cluster);
   const wiped = () => rig.calls.flatMap((call) => call.match(/(?<=--system-labels-to-wipe )\w+/g) ?? []);
 
   it("are restored without wiping EPHEMERAL", async () => {
@@ -40,7 +40,9 @@ describe("control planes with etcd on its own partition", () => {
   it("keep no data when they are reset", async () => {
     rig.installedWith("node13", partition("LOG"));
     const machine = rig.machineOf("node13");
-    await tools().use(({ talosctl }) => talosctl.reset(last()));
+    await tools()
+      .connect()
+      .then(({ talosctl }) => talosctl.reset(last()));
     assert.deepEqual([wiped(), machine.etcd], [["STATE", "EPHEMERAL", "ETCD", "LOG"], undefined]);
   });
 
@@ -49,9 +51,11 @@ describe("control planes with etcd on its own partition", () => {
     const machine = rig.machineOf("node13");
     etcd.remove(etcd.at(machine) ?? assert.fail(), machine.etcd?.memberId ?? "");
     const created = { machines: new Set<string>(), configurations: new Set<string>() };
-    const remedy = await tools().use(async (all) =>
-      remedyFor(last(), await readMembership(rig.options.cluster.nodes, all), created, all, noWait),
-    );
+    const remedy = await tools()
+      .connect()
+      .then(async (all) =>
+        remedyFor(last(), await readMembership(rig.options.cluster.nodes, all), created, all, noWait),
+      );
     const text = describeAbsence({ node: last(), remedy: remedy ?? assert.fail() }, "luna");
     assert.match(text, /--system-labels-to-wipe ETCD` deletes it; then run `up` again$/);
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { rebootNode } from "../../../../src/operations/gate/reboot-node.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -18,7 +18,7 @@ describe("the reboot of a node", () => {
     });
     afterEach(() => rig.close());
     const withWorker = (work) =>
-      new ClusterTools(rig.options.cluster).use((tools) => work(rig.options.cluster.nodes[1], tools));
+      new LiveCluster(rig.options.cluster).connect().then((tools) => work(rig.options.cluster.nodes[1], tools));
 
     it("returns when the node runs the staged configuration, and drains nothing", () =>
       withWorker(async (node, tools) => {

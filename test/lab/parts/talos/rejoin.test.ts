@@ -6,7 +6,7 @@ import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
 import { openLabTools } from "../../../../src/lab/tools/register.ts";
 import type { ToolServer } from "../../../../src/lab/tools/server.ts";
 import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { stageOf } from "../../../../src/operations/health/absence.ts";
 import { vipHolder } from "../../../../src/operations/health/vip.ts";
 import { Rejoin } from "../../../../src/operations/nodes/rejoin.ts";
@@ -116,7 +116,7 @@ describe("nodes that come back into a cluster of the lab", () => {
       lab.talos.power.powerOn(hardware(12));
       resets = 0;
       const firstBoots = new FirstBoots({
-        withProbe: (work) => work(async () => ({ kind: resets > 0 ? "error" : "closed", reason: "refused" })),
+        createProbe: async () => async () => ({ kind: resets > 0 ? "error" : "closed", reason: "refused" }),
         newVms: { hasCreated: (name) => name === "node12", proveCreated: async () => vm },
         vms: { reset: async () => void resets++ },
         vmOf: () => vm,
@@ -126,7 +126,9 @@ describe("nodes that come back into a cluster of the lab", () => {
       const plan = nodes.map((node) => (node.name === "node12" ? { ...node, role } : node));
       const created = { machines: new Set(["node12"]), configurations: new Set<string>() };
       const given = await options(plan);
-      await new ClusterTools(given.cluster).use(({ talosctl }) => stageOf(plan[1] ?? assert.fail(), talosctl, 300));
+      await new LiveCluster(given.cluster)
+        .connect()
+        .then(({ talosctl }) => stageOf(plan[1] ?? assert.fail(), talosctl, 300));
       await new Arrival({ ...given, created, firstBoots }).beforeBootstrap();
       assert.match(logged.join("\n"), /node12 is in maintenance mode: it gets its configuration again/);
       return firstBoots;
@@ -194,8 +196,8 @@ describe("nodes that come back into a cluster of the lab", () => {
       await addNode(lab, suffix, "controlplane", { patch });
       await lab.world.clock.sleep(180_000);
     }
-    const clients = new ClusterTools((await options(nodes)).cluster);
-    const holder = await clients.use(({ talosctl }) => vipHolder(nodes, endpoint, talosctl));
+    const clients = new LiveCluster((await options(nodes)).cluster);
+    const holder = await clients.connect().then(({ talosctl }) => vipHolder(nodes, endpoint, talosctl));
     assert.equal(holder, "node11");
     await remove(11);
     assert.deepEqual(logged, []);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { entryOf } from "../../../../src/addons/versions/upgrade-rules.ts";
 import { timestamp } from "../../../../src/lab/world/clock.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { findRemaining } from "../../../../src/operations/pending-settings/find-pending.ts";
 import { describeRemaining } from "../../../../src/operations/pending-settings/finding.ts";
 import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
@@ -21,7 +21,7 @@ describe("steps that are left in a cluster", () => {
   /** Runs the command of kubectl in a text. */
   const follow = (text = "") => {
     const words = /`kubectl ([^`]*)`/.exec(text)?.[1]?.replaceAll("'", "").split(" ") ?? assert.fail(text);
-    return new ClusterTools(rig.options.cluster).use(async (tools) => (await tools.kubectl()).kubectl(...words));
+    return new LiveCluster(rig.options.cluster).connect().then(async (tools) => tools.kubectl(...words));
   };
 
   describe("with Longhorn", () => {

@@ -4,10 +4,10 @@ import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from
 import { join } from "node:path";
 import { mock } from "node:test";
 import { Backup } from "../../../../src/features/backups/operations/backup.ts";
-import { markErasures, through } from "../../../../src/features/backups/operations/data/erasures.ts";
+import { markErasures } from "../../../../src/features/backups/operations/data/erasures.ts";
 import { Restore, type RestoreOptions } from "../../../../src/features/backups/operations/restore/restore.ts";
 import { grantsOf, newUser } from "../../../../src/operations/access/roles.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { type NodeAddress, Talosctl } from "../../../../src/operations/clients/talosctl.ts";
 import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
 import { identityOf } from "../../../../src/operations/snapshots/identity.ts";
@@ -157,7 +157,7 @@ describe("backup and restore of etcd", () => {
     assert.deepEqual(markedNames(), ["wiped"]);
 
     delete marked()[0].metadata.annotations["orrery/data-lost"];
-    await new ClusterTools(rig.options.cluster).use((tools) => markErasures(erasures, { withKubectl: through(tools) }));
+    await markErasures(erasures, new LiveCluster(rig.options.cluster));
     await lose(...names);
     await restore({ erasures });
     assert.deepEqual([markedNames(), existsSync(erasures)], [[], false]);

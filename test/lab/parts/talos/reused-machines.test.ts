@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { install } from "../../../../src/operations/configuration/first-configuration.ts";
 import { CatchUp } from "../../../../src/operations/upgrade/catch-up.ts";
 import { reinstall } from "../../../../src/operations/upgrade/reinstall.ts";
@@ -17,7 +17,7 @@ describe("a machine that has kept an older Talos", () => {
     const { options } = rig.upgrade({ to: talos, ...more });
     const nodes = options.cluster.nodes.map((node) => ({ ...node, macAddresses: [], system: goal(talos) }));
     const cluster = { ...options.cluster, nodes };
-    return { options: { ...options, cluster }, nodes, tools: new ClusterTools(cluster) };
+    return { options: { ...options, cluster }, nodes, tools: new LiveCluster(cluster) };
   }
 
   async function configureAgain(talos: string, more = {}, beforeInstall = () => {}): Promise<void> {
@@ -26,7 +26,9 @@ describe("a machine that has kept an older Talos", () => {
     beforeInstall();
     await rig.lab.world.clock.sleep(60_000);
     const { options, nodes, tools } = runFor(talos, more);
-    await tools.use(async (each) => install(nodes[1], nodes[1], await options.machineConfiguration("node21"), each));
+    await tools
+      .connect()
+      .then(async (each) => install(nodes[1], nodes[1], await options.machineConfiguration("node21"), each));
     await rig.lab.world.clock.sleep(120_000);
   }
 
@@ -38,7 +40,7 @@ describe("a machine that has kept an older Talos", () => {
       upgrade: (_, scope) => new Upgrade({ ...options, ...scope, isNew: (name) => name !== "node21" }).run(),
       report: () => {},
     });
-    const behind = await catchUp.find(await tools.use(async ({ kubectl }) => (await kubectl()).nodes()));
+    const behind = await catchUp.find(await tools.connect().then(async ({ kubernetes }) => kubernetes.nodes()));
     if (behind.length > 0) await catchUp.run(behind);
     catchUp.requireFinished();
     return behind.map(({ name }) => name);
@@ -76,7 +78,7 @@ describe("a machine that has kept an older Talos", () => {
     bootFromNetwork("node12");
     await rig.lab.world.clock.sleep(120_000);
     const { options, nodes, tools } = runFor("v1.12.5");
-    const run = () => tools.use((each) => reinstall([nodes[1]], options, each));
+    const run = () => tools.connect().then((each) => reinstall([nodes[1]], options, each));
     assert.deepEqual([await run(), await run()], [true, false]);
     assert.equal(rig.machineOf("node12").installed?.talosVersion, "v1.12.5");
   });
@@ -99,7 +101,7 @@ describe("a machine that has kept an older Talos", () => {
   it("is reinstalled without the check of etcd that Talos 1.12 makes", async () => {
     rig = await openRig("v1.12.4", [11, 12]);
     const { options, nodes, tools } = runFor("v1.12.5");
-    const run = () => tools.use((each) => reinstall([{ ...nodes[1], macAddresses: [] }], options, each));
+    const run = () => tools.connect().then((each) => reinstall([{ ...nodes[1], macAddresses: [] }], options, each));
     assert.deepEqual([await run(), await run()], [true, false]);
     assert.equal(rig.machineOf("node12").installed?.talosVersion, "v1.12.5");
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readWorkers, restartWorkers } from "../../../../src/features/backups/operations/restore/stale-workers.ts";
 import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { rebootNode } from "../../../../src/operations/gate/reboot-node.ts";
 import { stopVm, stopWithTalos } from "../../../../src/operations/gate/stop-node.ts";
 import { probeOwnMachine } from "../../../../src/operations/nodes/vms/first-boot.ts";
@@ -18,7 +18,7 @@ describe("a node whose address another node has got", () => {
   const taken = /the machine at fd00:102::21 is the node node22, not node21; give each node its own address/;
   const changes = () => rig.events("node.cordon", "node.upgrade", "node.reboot");
   const withWorker = (work) =>
-    new ClusterTools(rig.options.cluster).use((tools) => work(rig.options.cluster.nodes[1], tools));
+    new LiveCluster(rig.options.cluster).connect().then((tools) => work(rig.options.cluster.nodes[1], tools));
 
   function swapAddresses(): void {
     const [one, other] = ["node21", "node22"].map((name) => rig.machineOf(name).active);
@@ -74,13 +74,13 @@ describe("a node whose address another node has got", () => {
 
   describe("in a shutdown or a maintenance", () => {
     const isOff = (name: string) => rig.machineOf(name).phase === "off";
-    const stopOptions = (tools, vms = {}) => ({ tools, vms, timeoutSeconds: 120, log: rig.options.log });
+    const stopOptions = (live, vms = {}) => ({ live, vms, timeoutSeconds: 120, log: rig.options.log });
 
     it("is stopped by Proxmox VE if it has a VM, and the other node keeps running", async () => {
       swapAddresses();
       const stopped: number[] = [];
       const vms = { isRunning: async () => true, shutdown: async ({ vmId }) => stopped.push(vmId) };
-      const options = stopOptions(new ClusterTools(rig.options.cluster), vms);
+      const options = stopOptions(new LiveCluster(rig.options.cluster), vms);
       await stopVm(rig.options.cluster.nodes[1], { vmId: 21 }, options);
       assert.deepEqual([stopped, rig.machineOf("node22").phase], [[21], "running"]);
       assert.match(rig.logged.join(), /Proxmox VE shuts node21 down, .* is the node node22$/);
@@ -88,7 +88,7 @@ describe("a node whose address another node has got", () => {
 
     it("is otherwise refused, but stopped with a warning if its name is unknown", () =>
       withWorker(async (node, tools) => {
-        const stop = () => stopWithTalos(node, stopOptions({ use: (work) => work(tools) }));
+        const stop = () => stopWithTalos(node, stopOptions({ connect: async () => tools }));
         swapAddresses();
         await assert.rejects(stop(), /is the node node22; press the power button of node21$/);
         swapAddresses();

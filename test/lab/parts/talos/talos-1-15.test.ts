@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Backup } from "../../../../src/features/backups/operations/backup.ts";
 import { Restore } from "../../../../src/features/backups/operations/restore/restore.ts";
 import { bootstrapState } from "../../../../src/operations/clients/bootstrap-state.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { describeBroken } from "../../../../src/operations/health/broken-nodes.ts";
 import { bootstrap } from "../../../../src/operations/nodes/bootstrap.ts";
@@ -22,7 +22,7 @@ describe("control planes with Talos 1.15", () => {
     for (const name of names.slice(0, 2)) rig.lab.talos.api.machines.wipe(rig.machineOf(name), true);
     await rig.lab.world.clock.sleep(120_000);
     const { nodes } = options.cluster;
-    await new ClusterTools(options.cluster).use(async ({ talosctl }) => {
+    await new LiveCluster(options.cluster).connect().then(async ({ talosctl }) => {
       await assert.rejects(talosctl.service(nodes[0], "etcd"), /service "etcd" is not registered/);
       assert.equal(await bootstrapState(nodes.slice(0, 2), talosctl), "empty");
     });
@@ -93,7 +93,7 @@ describe("a volume with a TPM key and without a disk", () => {
     rig.lab.talos.api.machines.reboot(rig.machineOf("node21"), "power failure");
     await rig.lab.world.clock.sleep(180_000);
     const { cluster } = rig.options;
-    return new ClusterTools(cluster).use(({ talosctl }) => describeBroken(cluster.nodes[1], talosctl));
+    return new LiveCluster(cluster).connect().then(({ talosctl }) => describeBroken(cluster.nodes[1], talosctl));
   }
 
   it("does not stop a node with Talos 1.14.1", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describeUpgrade } from "../../../../src/model/effects.ts";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { waitForLeaders } from "../../../../src/operations/health/leader-election.ts";
 import { address } from "./helpers.ts";
 import { installerOf, openRig, type Rig, schematic } from "./operations-rig.ts";
@@ -20,9 +20,9 @@ describe("an upgrade of nodes with Talos 1.13", () => {
   const failDrain = (skip: number) =>
     rig.lab.world.faults.add({ provider: "kubectl", operation: "drain", kind: "error", message: "error: no", skip });
   const talosctl = (suffix: number, ...args: string[]) =>
-    new ClusterTools(rig.options.cluster).use((tools) =>
-      tools.talosctl.call({ name: `node${suffix}`, address: address(suffix) }, args),
-    );
+    new LiveCluster(rig.options.cluster)
+      .connect()
+      .then((tools) => tools.talosctl.call({ name: `node${suffix}`, address: address(suffix) }, args));
 
   it("installs an image with a digest, which Talos does not find together with its tag", async () => {
     const [tagged, digest] = [`registry.example.net:5000/installer:${to}`, `sha256:${"1".repeat(64)}`];
@@ -73,7 +73,7 @@ describe("an upgrade of nodes with Talos 1.13", () => {
   describe("whose first control plane is the leader", () => {
     const handovers = () => subjects("leader.evicted").filter((name) => name.endsWith("node12"));
     beforeEach(() =>
-      new ClusterTools(rig.options.cluster).use((tools) => waitForLeaders(rig.options, tools, "node11")),
+      new LiveCluster(rig.options.cluster).connect().then((tools) => waitForLeaders(rig.options, tools, "node11")),
     );
 
     it("hands over during the pull, and still waits for the new leaders", async () => {
@@ -99,7 +99,7 @@ describe("an upgrade of nodes with Talos 1.13", () => {
       for (let run = 0; run < 2; run++) {
         rig.lab.world.faults.add({ provider: "talosctl", operation: "image", kind: "error", message: "no such host" });
         await assert.rejects(rig.upgrade({ to }).run(), /pull/);
-        await new ClusterTools(rig.options.cluster).use((tools) => waitForLeaders(rig.options, tools));
+        await new LiveCluster(rig.options.cluster).connect().then((tools) => waitForLeaders(rig.options, tools));
       }
       assert.equal(rig.calls.filter((call) => call.includes("patch leases")).length, 2);
     });

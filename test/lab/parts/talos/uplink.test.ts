@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { describeCause, diagnoseUplink } from "../../../../src/operations/observed/node-causes.ts";
@@ -110,7 +110,8 @@ describe("the servers that a node reaches", () => {
 
   it("finds a ready node without DNS, and needs two requests for a healthy one", async () => {
     const node = { name: "node21", address: address(21) };
-    const diagnose = () => new ClusterTools(rig.options.cluster).use(({ talosctl }) => diagnoseUplink(node, talosctl));
+    const diagnose = () =>
+      new LiveCluster(rig.options.cluster).connect().then(({ talosctl }) => diagnoseUplink(node, talosctl));
     assert.deepEqual(await diagnose(), []);
     assert.equal(rig.calls.length, 2);
     rig.lab.talos.api.part.withoutUplink = ["*"];

@@ -504,7 +504,7 @@ describe("src/lab/tools", () => {
       process.env.PATH = [bin, PATH].join(delimiter);
       try {
         const node = { name: "node11", address: address(11) };
-        const client = new Talosctl("v1.11.5", join(folder, "talosconfig"));
+        const client = new Talosctl("v1.11.5", readFileSync(join(folder, "talosconfig"), "utf8"));
         assert.equal(await client.etcdService(node), "Running");
         assert.equal(await client.etcdHealthy(node), true);
         assert.equal(await client.bootstrap(node), "exists");
@@ -515,9 +515,8 @@ describe("src/lab/tools", () => {
         );
         assert.equal((await client.machineStatus(node)).stage, "running");
         assert.match(await client.kubeconfig(node), /^apiVersion: v1$/m);
-        const file = join(folder, "machine.yaml");
-        writeFileSync(file, await configuration(lab, 11, "controlplane", "machine: {env: {FOO: bar}}"));
-        assert.deepEqual(await client.dryRun(node, file), { reboot: true });
+        const next = await configuration(lab, 11, "controlplane", "machine: {env: {FOO: bar}}");
+        assert.deepEqual(await client.dryRun(node, next), { reboot: true });
       } finally {
         process.env.PATH = PATH;
         delete process.env.ORRERY_LAB;

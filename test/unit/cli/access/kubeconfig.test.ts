@@ -112,7 +112,7 @@ describe("kubeconfig", () => {
   });
 
   it("reads downstream clusters, and reports one without credentials", async () => {
-    const { found, problems } = await readChildren("unused", async (_, kind, name) => {
+    const { found, problems } = await readChildren(async (_, kind, name) => {
       const items = ["media", "new", "odd"].map((each) => ({ metadata: { name: each, namespace: each } }));
       if (kind !== "secret") return JSON.stringify({ items });
       if (name === "new-kubeconfig") throw new Error("not found");

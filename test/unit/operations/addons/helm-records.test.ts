@@ -11,7 +11,8 @@ import {
   requireRelease,
   restoreRecords,
 } from "../../../../src/operations/addons/helm-records.ts";
-import { patchObject } from "../../../../src/operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
+import { patchObject } from "../../../../src/operations/clients/write-objects.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 
 describe("Helm's release records", () => {
@@ -229,6 +230,7 @@ describe("Helm's release records", () => {
 
   describe("patching an object that may be missing", () => {
     const object = { type: "helmreleases.helm.toolkit.fluxcd.io", name: "web", namespace: "flux-system" };
+    const live = LiveCluster.at("canary");
     const suspend = { spec: { suspend: true } };
 
     for (const [what, message] of [
@@ -237,13 +239,13 @@ describe("Helm's release records", () => {
     ] as const) {
       it(`returns false if ${what}`, async () => {
         kubectl.respond = () => new Error(message);
-        assert.equal(await patchObject("canary", object, suspend), false);
+        assert.equal(await patchObject(live.kubectl, object, suspend), false);
       });
     }
 
     it("uses its own field manager, because Flux reverts changes of kubectl's", async () => {
       knowing();
-      assert.equal(await patchObject("canary", object, suspend), true);
+      assert.equal(await patchObject(live.kubectl, object, suspend), true);
       assert.match(
         kubectl.commands[0] ?? "",
         /^patch helmreleases\S+ web --namespace flux-system --type merge --patch-file .+ --field-manager=orrery$/,
@@ -252,7 +254,7 @@ describe("Helm's release records", () => {
 
     it("reports all other errors", async () => {
       kubectl.respond = () => isDown;
-      await assert.rejects(patchObject("canary", object, suspend), /the server is down$/);
+      await assert.rejects(patchObject(live.kubectl, object, suspend), /the server is down$/);
     });
   });
 });

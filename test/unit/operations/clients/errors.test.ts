@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { failedWith } from "../../../../src/operations/clients/errors.ts";
-import { kubectlFor, listType } from "../../../../src/operations/clients/kubectl.ts";
+import { listType } from "../../../../src/operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { ApartRule } from "../../../../src/proxmox/ha/anti-affinity.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 
@@ -11,7 +12,7 @@ describe("the errors of the clients", () => {
       new Error(
         `E0102 15:04:05.000000 7 memcache.go:1] ${log}\nerror: the server doesn't have a resource type "replicas"`,
       );
-    return listType(kubectlFor("kubeconfig"), "replicas.longhorn.io");
+    return listType(LiveCluster.atFile("kubeconfig").kubectl, "replicas.longhorn.io");
   };
 
   for (const log of [

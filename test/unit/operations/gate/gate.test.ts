@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import type { RunningCluster } from "../../../../src/operations/clients/cluster-description.ts";
 import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
-import type { RunningCluster } from "../../../../src/operations/clients/cluster-tools.ts";
 import { NodeChanges, type NodeChangesOptions } from "../../../../src/operations/gate/node-changes.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, kubeletService, prepareEtcd } from "../fake-tools.ts";
@@ -39,7 +39,7 @@ describe("gate for changes to running nodes", () => {
     );
     for (const { address, name } of nodes) {
       machine(address, "running", "boot-1");
-      dryRun(address, name, "without");
+      dryRun(address, "without");
       tools.answer(address, "get nodename -o json", JSON.stringify({ spec: { nodename: name } }));
       tools.answer(address, "service kubelet", kubeletService(100));
       tools.answer(address, "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
@@ -91,9 +91,9 @@ describe("gate for changes to running nodes", () => {
     staticPod("kube-apiserver", node, version, isReady);
   }
 
-  function dryRun(address: string, name: string, reboot: "with" | "without"): void {
+  function dryRun(address: string, reboot: "with" | "without"): void {
     const text = `Dry run summary:\nApplied configuration ${reboot} a reboot (skipped in dry-run).\nConfig diff:\n\n-a\n+b`;
-    tools.answer(address, `apply-config --mode auto --dry-run --file ${name}.yaml`, { code: 0, stderr: text });
+    tools.answer(address, "apply-config --mode auto --dry-run --file machine.yaml", { code: 0, stderr: text });
   }
 
   function kubernetes(states: Record<string, { ready?: boolean; message?: string; cordoned?: boolean }>): void {
@@ -116,7 +116,7 @@ describe("gate for changes to running nodes", () => {
     kubernetes({ solwk01: { ready: false }, solwk02: { ready: false } });
     const moving = { cluster: { ...cluster, hasNewEndpoint: true } };
     await gate(moving).before("solwk01");
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     await assert.rejects(gate(moving).before("solwk01"), /solwk02 is not ready/);
   });
 
@@ -133,7 +133,7 @@ describe("gate for changes to running nodes", () => {
     await through.after("solwk01");
     assert.match(
       tools.calls(changes).join("\n"),
-      /^talosctl 10.0.0.21 apply-config --mode auto --dry-run --file .+solwk01.yaml$/,
+      /^talosctl 10.0.0.21 apply-config --mode auto --dry-run --file .+machine.yaml$/,
     );
   });
 
@@ -230,7 +230,7 @@ describe("gate for changes to running nodes", () => {
   });
 
   it("does not count pods from before a reboot, and asks the node's own API server", async () => {
-    dryRun("10.0.0.11", "solcp01", "with");
+    dryRun("10.0.0.11", "with");
     const through = gate();
     await through.before("solcp01");
     machine("10.0.0.11", "running", "boot-2");
@@ -285,7 +285,7 @@ describe("gate for changes to running nodes", () => {
   });
 
   it("drains a node before a reboot, and uncordons it once it is healthy", async () => {
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     const through = gate();
     await through.before("solwk01");
     assert.deepEqual(tools.calls(/kubectl cluster (cordon|drain)/), [
@@ -298,7 +298,7 @@ describe("gate for changes to running nodes", () => {
   });
 
   it("waits until the node has actually rebooted", async () => {
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     const through = gate();
     await through.before("solwk01");
     await assert.rejects(through.after("solwk01"), (error: Error) => {
@@ -339,7 +339,7 @@ describe("gate for changes to running nodes", () => {
       "a node whose pods cannot be evicted",
       "solwk01",
       () => {
-        dryRun("10.0.0.21", "solwk01", "with");
+        dryRun("10.0.0.21", "with");
         tools.answer(
           "cluster",
           drain("solwk01"),
@@ -352,7 +352,7 @@ describe("gate for changes to running nodes", () => {
       "a node whose pods cannot be evicted, with that reason even if it cannot be uncordoned",
       "solwk01",
       () => {
-        dryRun("10.0.0.21", "solwk01", "with");
+        dryRun("10.0.0.21", "with");
         tools.answer("cluster", drain("solwk01"), fails("error: cannot evict pod"));
         tools.answer("cluster", "uncordon solwk01", fails("forbidden"));
       },
@@ -364,7 +364,7 @@ describe("gate for changes to running nodes", () => {
       () =>
         tools.answer(
           "10.0.0.21",
-          "apply-config --mode auto --dry-run --file solwk01.yaml",
+          "apply-config --mode auto --dry-run --file machine.yaml",
           fails("unknown keys found"),
         ),
       /talosctl apply-config --mode on solwk01 \(10\.0\.0\.21\) failed: unknown keys found/,
@@ -438,7 +438,7 @@ describe("gate for changes to running nodes", () => {
     });
 
     it("allows changes that can repair it, if the stack file does", async () => {
-      dryRun("10.0.0.11", "solcp01", "with");
+      dryRun("10.0.0.11", "with");
       const through = gate({ cluster: single, requireReady: false });
       await through.before("solcp01");
       await gate({ cluster: single, requireReady: false }).beforeMachine("solcp01", { isDrained: true });
@@ -478,7 +478,7 @@ describe("gate for changes to running nodes", () => {
 
   it("allows as many workers together as the rollout does", async () => {
     const through = gate();
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     await through.before("solwk01");
     kubernetes({ solwk01: { ready: false, cordoned: true } });
     await through.before("solwk02");
@@ -489,7 +489,7 @@ describe("gate for changes to running nodes", () => {
   it("drains a node again when the others are back if a disruption budget allows only one absent node", async () => {
     const budget = fails("error when evicting pods: Cannot evict pod as it would violate the pod's disruption budget.");
     for (const [index, name] of ["solwk01", "solwk02"].entries()) {
-      dryRun(`10.0.0.2${index + 1}`, name, "with");
+      dryRun(`10.0.0.2${index + 1}`, "with");
       tools.answer("cluster", drain(name), budget, "");
     }
     await assert.rejects(gate().before("solwk01"), /disruption budget/, "there is no other node to wait for");
@@ -506,7 +506,7 @@ describe("gate for changes to running nodes", () => {
 
   it("blocks other nodes while a changed one is unhealthy, and uncordons it once it is healthy", async () => {
     const through = gate();
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     await through.before("solwk01");
     kubernetes({ solwk01: { ready: false, message: "kubelet stopped posting node status", cordoned: true } });
     machine("10.0.0.21", "running", "boot-2");
@@ -569,7 +569,7 @@ describe("gate for changes to running nodes", () => {
   });
 
   it("sends no request twice before the drain, or after it", async () => {
-    dryRun("10.0.0.11", "solcp01", "with");
+    dryRun("10.0.0.11", "with");
     await gate().before("solcp01");
     const parts = tools.record.split(/\nkubectl cluster drain .*\n/).map((part) => part.split("\n"));
     assert.equal(parts.length, 2);
@@ -578,7 +578,7 @@ describe("gate for changes to running nodes", () => {
 
   for (const reboot of ["with", "without"] as const) {
     it(`refuses a change ${reboot} a reboot if the machine reports the name of another node`, async () => {
-      dryRun("10.0.0.21", "solwk01", reboot);
+      dryRun("10.0.0.21", reboot);
       tools.answer("10.0.0.21", "get nodename -o json", JSON.stringify({ spec: { nodename: "solwk02" } }));
       await assert.rejects(gate().before("solwk01"), /the machine at 10.0.0.21 is the node solwk02, not solwk01/);
       assert.deepEqual(tools.calls(/ (cordon|drain) /), []);
@@ -587,7 +587,7 @@ describe("gate for changes to running nodes", () => {
 
   it("keeps a node cordoned that was cordoned before, and reports it", async () => {
     kubernetes({ solwk01: { cordoned: true } });
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     const through = gate();
     await through.before("solwk01");
     machine("10.0.0.21", "running", "boot-2");
@@ -672,7 +672,7 @@ describe("gate for changes to running nodes", () => {
   });
 
   it("leaves no secrets in files or arguments", async () => {
-    dryRun("10.0.0.21", "solwk01", "with");
+    dryRun("10.0.0.21", "with");
     await gate().before("solwk01");
     assert.deepEqual(readdirSync(join(tools.folder, "tmp")), []);
     assert.doesNotMatch(tools.record, /-secret/);

@@ -13,7 +13,7 @@ describe("the check of the leaders", () => {
         mirrorPods: async () => [{ name: "kube-scheduler-node11", isElected: true }],
         kubectl: async () => JSON.stringify({ spec: { holderIdentity } }),
       };
-      reasons = await leaders.reasons({ kubectl: async () => api });
+      reasons = await leaders.reasons({ ...api, kubernetes: api });
     }
     return reasons[0];
   }
@@ -33,7 +33,7 @@ describe("the check of the leaders", () => {
         mirrorPods: async () => [{ name: "kube-scheduler-node11", isElected: true }],
         kubectl: async () => JSON.stringify({ spec: specs.length > 1 ? specs.shift() : specs[0] }),
       };
-      const reasons = await new Leaders().reasons({ kubectl: async () => api }).finally(() => sleep.mock.restore());
+      const reasons = await new Leaders().reasons({ ...api, kubernetes: api }).finally(() => sleep.mock.restore());
       return { works: reasons.length === 0, waitedMs };
     };
     assert.deepEqual(await check(lease(20), lease(20), lease(22)), { works: true, waitedMs: 1000 });

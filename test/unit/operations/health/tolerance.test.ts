@@ -19,7 +19,8 @@ describe("what the gate observes", () => {
     const change = { node, interrupts: true, changing: new Set(["cp1"]), etcd: [{ node, healthy: true }] };
     return new Tolerance({ cluster: { nodes: [node] }, requireReady }).check(change, {
       talosctl,
-      kubectl: async () => api,
+      kubernetes: api,
+      kubeconfig: async () => "",
     });
   }
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
-import { withKubectl } from "../../../../src/operations/clients/kubectl.ts";
+import { explained } from "../../../../src/model/message.ts";
+import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { endsWithEngine } from "../../../../src/operations/hooks/ends-with-engine.ts";
 import { waitUntil } from "../../../../src/util/wait.ts";
 import { FakeTools, noResponse } from "../fake-tools.ts";
@@ -28,7 +29,7 @@ describe("operations of a run whose engine was killed", () => {
   async function killDuringKubectl(): Promise<void> {
     tools.answer("cluster", "get nodes", "found");
     tools.answer("cluster", "wait nodes", noResponse);
-    const ask = endsWithEngine((verb: string) => withKubectl("", "cannot wait", (kubectl) => kubectl(verb, "nodes")));
+    const ask = endsWithEngine((verb: string) => explained("cannot wait", LiveCluster.at("").kubectl(verb, "nodes")));
     assert.equal(await ask("get"), "found");
     const waiting = ask("wait");
     setTimeout(() => engine.forceShutdown(), 100);

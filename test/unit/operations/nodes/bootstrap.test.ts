@@ -174,20 +174,21 @@ describe("bootstrap", () => {
   });
 
   /** Writes real tools for separate programs: etcd always has this state. */
-  function installTools(state: string): void {
+  function installTools(state: string, delaySeconds = 0): void {
     const commands = {
       talosctl: `case $7 in list) echo "."; ;; etcd) echo "${members(false, false, false)}"; ;; *) echo "${etcdService("", state)}"; ;; esac`,
       kubectl: "echo ok",
     };
     for (const [tool, command] of Object.entries(commands)) {
-      writeFileSync(join(tools.folder, tool), `#!/bin/sh\n${command}\n`);
+      writeFileSync(join(tools.folder, tool), `#!/bin/sh\nsleep ${delaySeconds}\n${command}\n`);
     }
   }
 
   describe("an interrupted bootstrap", () => {
     /** Starts a program that runs a bootstrap, and returns while it waits for etcd. */
     async function startWaiting(program: string, ...args: string[]) {
-      installTools("Starting");
+      // The credentials are only on disk while a tool runs.
+      installTools("Starting", 2);
       const child = spawn(program, args, {
         env: {
           ...process.env,
@@ -195,8 +196,9 @@ describe("bootstrap", () => {
           ORRERY_TALOSCONFIG: "talosconfig-secret",
         },
         cwd: project,
-        stdio: "ignore",
+        stdio: ["ignore", "pipe", "ignore"],
       });
+      child.stdout.resume();
       while (readdirSync(join(tools.folder, "tmp")).length === 0) await setTimeout(20);
       return child;
     }
@@ -213,6 +215,8 @@ describe("bootstrap", () => {
     it("ends if Pulumi is killed", async () => {
       const parent = await startWaiting("/bin/sh", "-c", `${bootstrapProgram}; true`);
       parent.kill("SIGKILL");
+      // The output stays open until the bootstrap has ended too.
+      await once(parent, "close");
       while (readdirSync(join(tools.folder, "tmp")).length > 0) await setTimeout(20);
     });
   });

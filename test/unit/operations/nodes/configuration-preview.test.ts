@@ -57,11 +57,11 @@ describe("the effect of a changed machine configuration", () => {
 
   beforeEach(() => {
     tools = new FakeTools();
-    for (const { address, name } of nodes) {
+    for (const { address } of nodes) {
       has(address, "machine: {token: old-secret}");
       const text =
         "Dry run summary:\nApplied configuration with a reboot (skipped in dry-run).\nConfig diff:\n\n-a\n+b";
-      tools.answer(address, `apply-config --mode auto --dry-run --file ${name}.yaml`, text);
+      tools.answer(address, "apply-config --mode auto --dry-run --file machine.yaml", text);
     }
   });
   afterEach(() => tools.close());
@@ -96,7 +96,7 @@ describe("the effect of a changed machine configuration", () => {
   it("includes that etcd, containerd and CoreDNS only use some settings after a restart", async () => {
     tools.answer(
       "10.0.0.21",
-      "apply-config --mode auto --dry-run --file solwk01.yaml",
+      "apply-config --mode auto --dry-run --file machine.yaml",
       "Applied configuration without a reboot",
     );
     const effect = (before: string, after: string) => {

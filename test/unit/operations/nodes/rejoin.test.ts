@@ -119,7 +119,7 @@ describe("nodes outside their cluster", () => {
   it("reports errors without a stack trace", async () => {
     tools.answer(plane.address, "etcd members", fails("x509: certificate signed by unknown authority"));
     empty(plane.address);
-    tools.answer(plane.address, "apply-config --insecure --file solcp01.yaml", "");
+    tools.answer(plane.address, "apply-config --insecure --file machine.yaml", "");
     await assert.rejects(rejoin().run(), (error) => RunError.isInstance(error));
   });
 
@@ -127,7 +127,7 @@ describe("nodes outside their cluster", () => {
     kubernetes({ ready: false });
     empty(worker.address);
     tools.answer(plane.address, "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
-    tools.answer(worker.address, "apply-config --insecure --file solwk01.yaml", "");
+    tools.answer(worker.address, "apply-config --insecure --file machine.yaml", "");
     await assert.rejects(rejoin().run(), {
       message:
         "cannot restore solwk01 in cluster sol: solwk01: it has got its configuration, but is still in maintenance mode; " +
@@ -142,7 +142,7 @@ describe("nodes outside their cluster", () => {
     empty(plane.address);
     const remedies = async () => (await rejoin().preview()).map(({ remedy }) => remedy);
     assert.deepEqual(await remedies(), ["configure"]);
-    tools.answer(plane.address, "apply-config --insecure --file solcp01.yaml", "");
+    tools.answer(plane.address, "apply-config --insecure --file machine.yaml", "");
     await assert.rejects(rejoin().run(), {
       message:
         "cluster sol has lost its data: no control plane has a working etcd member; the control plane nodes have their configuration and wait for a snapshot: " +

@@ -4,7 +4,7 @@ import { type ClusterCommand, notDeployed, withStoredCluster } from "../../../..
 import { hintedStack } from "../../../../config/hint-context.ts";
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
 import { observe } from "../../../../model/observation.ts";
-import { fetchKubeconfig } from "../../../../operations/certificates/fetch-kubeconfig.ts";
+import { LiveCluster } from "../../../../operations/clients/live-cluster.ts";
 import { describeVolumeCause } from "../../../../operations/observed/platform/volume-causes.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import { discardLost, type ErasedItem, isStillLost, observationsOf } from "../../operations/data/after-loss.ts";
@@ -19,7 +19,7 @@ import { fateOf } from "./losses.ts";
 import type { Session } from "./session.ts";
 
 /** An API server that has just started is slow. */
-const answerMs = 180_000;
+const answerSeconds = 180;
 
 /** A recovery whose etcd runs. */
 export interface Running {
@@ -94,7 +94,7 @@ async function survey({ plan, data, note }: Running, kubeconfig: KubeconfigText)
   const [items, journal] = [plan?.backups?.items ?? [], note()];
   const [observations, places] = await Promise.all([
     observationsOf(items, kubeconfig),
-    readDataPlaces(kubeconfig, answerMs),
+    readDataPlaces(kubeconfig, answerSeconds),
   ]);
   const identities: Record<string, string> = Object.fromEntries(
     items.flatMap((item, index) =>
@@ -119,7 +119,7 @@ async function withKubernetes<T>(
 ): Promise<T> {
   const result = await withStoredCluster(cluster, request, terminal, async (found) => {
     // In another subnet, the state has the previous endpoint until the last `up`.
-    const fetched = await observe(() => fetchKubeconfig(found.cluster));
+    const fetched = await observe(() => new LiveCluster(found.cluster).kubeconfig());
     const kubeconfig = fetched.isKnown ? fetched.value : await found.kubeconfig();
     return { value: await work(kubeconfig ?? notDeployed(cluster), [...found.clusterState.deployed.nodes.keys()]) };
   });

@@ -3,9 +3,9 @@
 import type { EngineStack } from "../../../../cli/engine/engine.ts";
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
+import { LiveCluster } from "../../../../operations/clients/live-cluster.ts";
 import { readKubeconfig } from "../../../../operations/managed/connect.ts";
 import { openStore, type StoreAccess } from "../../../../operations/snapshots/store.ts";
-import { withClusterAccess } from "../../operations/data/context.ts";
 import { isJudged, keepGoodBackups } from "../../operations/data/doubt.ts";
 import { deployedSteps } from "../../operations/data/step-record.ts";
 import { listedItems } from "../data-status.ts";
@@ -26,8 +26,7 @@ export async function keepGoodBackupsOf(run: StackRun, stack: EngineStack): Prom
     if (!listed) continue;
     await keepGoodBackups(listed.items, {
       ...listed,
-      withKubectl: async (work) =>
-        withClusterAccess(downstream ? await readKubeconfig(own, downstream) : own, {}, ({ kubectl }) => work(kubectl)),
+      reach: async () => LiveCluster.at(downstream ? await readKubeconfig(own, downstream) : own),
       warn: (text) => void warnings.push(text),
     });
   }

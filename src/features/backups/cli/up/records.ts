@@ -1,7 +1,7 @@
 /** Settles the records of restores and of erased disks after an `up`. */
 import { join } from "node:path";
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
-import { quickRequests } from "../../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../../operations/clients/live-cluster.ts";
 import { erasuresIn, markErasures } from "../../operations/data/erasures.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 
@@ -14,7 +14,7 @@ export function reportAbandonedRestore({ context, stack, outcome }: StackRun): v
 export async function markLostVolumes({ context, stack, outcome: { summary, warnings } }: StackRun): Promise<void> {
   if (summary?.kind !== "cluster") return;
   await markErasures(erasuresIn(join(context.engine.folders.root, stack)), {
-    withKubectl: (work) => work(quickRequests(summary.kubeconfig)),
+    kubectl: LiveCluster.atFile(summary.kubeconfig, quick).kubectl,
     warn: (text) => void (warnings.includes(text) || warnings.push(text)),
   });
 }

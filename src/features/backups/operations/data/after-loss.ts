@@ -1,8 +1,8 @@
 /** Reads and deletes objects for `recover`, in a cluster that runs again after it has lost nodes. */
 
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
+import { LiveCluster } from "../../../../operations/clients/live-cluster.ts";
 import { isStatic } from "../../../../operations/observed/storage/snapshot-classes.ts";
-import { withClusterAccess } from "./context.ts";
 import { readCoverage } from "./coverage.ts";
 import { hold, readHold } from "./hold.ts";
 import { isKept, isRestored, presentItems } from "./presence.ts";
@@ -29,23 +29,25 @@ export interface ErasedItem {
 }
 
 /** Returns what the cluster shows of each item, in their order. */
-export function observationsOf(items: readonly BackupItem[], kubeconfig: KubeconfigText): Promise<ItemObservation[]> {
-  return withClusterAccess(kubeconfig, {}, async ({ kubectl }) => {
-    // Without VolSync, or before it is bound, a PVC does not count as present.
-    const [present, coverage] = await Promise.all([presentItems(items, kubectl), readCoverage(kubectl)]);
-    const existing = [...Object.keys(present), ...coverage.map(itemId)];
-    const stateOf = async (item: BackupItem): Promise<ItemObservation["state"]> => {
-      if (await isRestored(item, kubectl)) return "restored";
-      if (await isKept(item, kubectl)) return "kept";
-      return existing.includes(itemId(item)) ? "unrestored" : "absent";
-    };
-    const observeItem = async (item: BackupItem): Promise<ItemObservation> => ({
-      state: await stateOf(item),
-      identity: present[itemId(item)],
-      isHeld: (await readHold(item, { kubectl })) !== undefined,
-    });
-    return Promise.all(items.map(observeItem));
+export async function observationsOf(
+  items: readonly BackupItem[],
+  kubeconfig: KubeconfigText,
+): Promise<ItemObservation[]> {
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  // Without VolSync, or before it is bound, a PVC does not count as present.
+  const [present, coverage] = await Promise.all([presentItems(items, kubectl), readCoverage(kubectl)]);
+  const existing = [...Object.keys(present), ...coverage.map(itemId)];
+  const stateOf = async (item: BackupItem): Promise<ItemObservation["state"]> => {
+    if (await isRestored(item, kubectl)) return "restored";
+    if (await isKept(item, kubectl)) return "kept";
+    return existing.includes(itemId(item)) ? "unrestored" : "absent";
+  };
+  const observeItem = async (item: BackupItem): Promise<ItemObservation> => ({
+    state: await stateOf(item),
+    identity: present[itemId(item)],
+    isHeld: (await readHold(item, { kubectl })) !== undefined,
   });
+  return Promise.all(items.map(observeItem));
 }
 
 /** Compares two identities. A new size does not make another object. */
@@ -63,20 +65,19 @@ export function isStillLost(observation: ItemObservation, lost: string): boolean
  * Holds erased volumes for their backups and deletes their PVCs, and deletes lost nodes. A PVC stays until its pods have
  * stopped, which those on a lost node only do when that node is back or deleted.
  */
-export function discardLost(
+export async function discardLost(
   erased: readonly ErasedItem[],
   nodes: readonly string[],
   kubeconfig: KubeconfigText,
 ): Promise<void> {
-  return withClusterAccess(kubeconfig, {}, async ({ kubectl }) => {
-    for (const { item, point, identity } of erased.filter(({ item }) => item.kind === "volume")) {
-      const claim = await readClaim(item, kubectl);
-      if (!claim || !isSameObject(claim.metadata.uid, identity) || claim.metadata.deletionTimestamp) continue;
-      // Its PersistentVolume would not accept another PVC, so it gets its files in place.
-      if (isStatic(claim)) continue;
-      await hold(item, { kubectl }, { point });
-      await kubectl("delete", "persistentvolumeclaims", item.name, "--namespace", item.namespace, "--wait=false");
-    }
-    for (const name of nodes) await kubectl("delete", "node", name, "--ignore-not-found");
-  });
+  const { kubectl } = LiveCluster.at(kubeconfig);
+  for (const { item, point, identity } of erased.filter(({ item }) => item.kind === "volume")) {
+    const claim = await readClaim(item, kubectl);
+    if (!claim || !isSameObject(claim.metadata.uid, identity) || claim.metadata.deletionTimestamp) continue;
+    // Its PersistentVolume would not accept another PVC, so it gets its files in place.
+    if (isStatic(claim)) continue;
+    await hold(item, { kubectl }, { point });
+    await kubectl("delete", "persistentvolumeclaims", item.name, "--namespace", item.namespace, "--wait=false");
+  }
+  for (const name of nodes) await kubectl("delete", "node", name, "--ignore-not-found");
 }

@@ -1,7 +1,7 @@
 /** Takes backups outside of their schedule. */
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { messageOf } from "../../../../model/message.ts";
-import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../../operations/clients/cluster-description.ts";
 import { isErased } from "./erased-marks.ts";
 import { lossOf, readLosses } from "./lost-causes.ts";
 import { methodOf } from "./methods.ts";

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import type { KubeconfigPath } from "../../../../model/kubeconfig.ts";
-import { quickKubectl } from "../../../../operations/clients/query-cluster.ts";
+import { LiveCluster, quick } from "../../../../operations/clients/live-cluster.ts";
 import { findObject, placeOf } from "../../../../operations/clients/write-objects.ts";
 import { loadObjects } from "./folders.ts";
 import { methodOf } from "./methods.ts";
@@ -25,7 +25,7 @@ export function changedObjectsAt(
   item: BackupItem,
   context: DataContext,
 ): Promise<string[]> {
-  return changedObjects(item, { ...context, kubectl: quickKubectl(kubeconfig) });
+  return changedObjects(item, { ...context, kubectl: LiveCluster.atFile(kubeconfig, quick).kubectl });
 }
 
 /** Returns texts such as `values of the Secret shop/app`. An item that is a Secret also counts if it was never saved. */

@@ -8,8 +8,8 @@ import type { KubeconfigPath } from "../../../../model/kubeconfig.ts";
 import { type Observation, observe } from "../../../../model/observation.ts";
 import type { BackupObject } from "../../../../operations/clients/custom-objects.ts";
 import { type Kubectl, listObjects, listType } from "../../../../operations/clients/kubectl.ts";
+import { LiveCluster, quick } from "../../../../operations/clients/live-cluster.ts";
 import type { NamespacedObject, ObjectCondition } from "../../../../operations/clients/objects.ts";
-import { quickKubectl } from "../../../../operations/clients/query-cluster.ts";
 import { passLabels } from "./hold.ts";
 import { isEmptyVolumeLog } from "./volsync/mover.ts";
 
@@ -53,7 +53,7 @@ const moverFailures: [RegExp, string][] = [
 
 /** Like {@link readCoverage}, with a short timeout. @param kubeconfig path of the file */
 export function coverageAt(kubeconfig: KubeconfigPath): Promise<Coverage[]> {
-  return readCoverage(quickKubectl(kubeconfig));
+  return readCoverage(LiveCluster.atFile(kubeconfig, quick).kubectl);
 }
 
 /** Omits the caches and copies of backups. @throws Error if the PVCs or the databases cannot be listed */

@@ -15,8 +15,8 @@ interface Keeper {
   /** The cluster's name in commands. */
   stack: string;
   pointsOf: (item: BackupItem) => Promise<readonly RestorePoint[]>;
-  /** Is only called for a volume in doubt. */
-  withKubectl: (work: (kubectl: Kubectl) => Promise<void>) => Promise<void>;
+  /** Is only called for a volume in doubt, because it can need a request for the credentials. */
+  reach: () => Promise<{ kubectl: Kubectl }>;
   warn: (message: string) => void;
 }
 
@@ -49,16 +49,15 @@ export function requireChosen(stack: string, item: BackupItem, good: RestorePoin
 
 /** Keeps Restic from deleting the last good backup of each volume in doubt, and warns of it. Never throws. */
 export async function keepGoodBackups(items: readonly BackupItem[], keeper: Keeper): Promise<void> {
-  const { stack, pointsOf, withKubectl, warn } = keeper;
+  const { stack, pointsOf, reach, warn } = keeper;
   const keep = async (item: BackupItem): Promise<void> => {
     const problem = doubtProblem(stack, item, latestWithRival(await pointsOf(item)));
     if (!problem) return;
     warn(problem);
-    await withKubectl(async (kubectl) => {
-      const source = new Mover(item, "backup", kubectl);
-      if (await source.read())
-        await mergeInto(kubectl, source.place, { spec: { restic: { retain: { within: retentionInDoubt } } } });
-    });
+    const { kubectl } = await reach();
+    const source = new Mover(item, "backup", kubectl);
+    if (await source.read())
+      await mergeInto(kubectl, source.place, { spec: { restic: { retain: { within: retentionInDoubt } } } });
   };
   for (const item of items.filter(isJudged)) {
     await keep(item).catch((error: unknown) =>

@@ -5,7 +5,6 @@
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../../../model/message.ts";
-import type { Tools } from "../../../../operations/clients/cluster-tools.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import { describeUnmarked } from "../../../../operations/nodes/erased-disks.ts";
 import type { Erasure } from "../../../../operations/observed/storage/erased-claims.ts";
@@ -19,14 +18,10 @@ const validMs = 24 * 3_600_000;
 const retry = "`up`, `backup` and `restore` try again";
 
 interface Access {
-  /** Runs `work` with access to Kubernetes. It is only called if the file lists a node. */
-  withKubectl: (work: (kubectl: Kubectl) => Promise<void>) => Promise<void>;
+  /** Is only called if the file lists a node. */
+  kubectl: Kubectl;
   /** @default another attempt follows, which reports the failures */
   warn?: (message: string) => void;
-}
-
-export function through(tools: Pick<Tools, "kubectl">): Access["withKubectl"] {
-  return async (work) => work((await tools.kubectl()).kubectl);
 }
 
 /** @param files folder with the cluster's credentials */
@@ -76,10 +71,10 @@ function isOutdated({ claims, erasedAt }: RecordedErasure, nowMs: number): boole
 
 /** @param fresh the entry whose disks no pod has used yet */
 async function mark(file: string, entries: RecordedErasure[], access: Access, fresh?: RecordedErasure): Promise<void> {
-  const { withKubectl, warn } = access;
+  const { kubectl, warn } = access;
   const report = ({ node }: RecordedErasure, error: unknown): void =>
     warn?.(`cannot mark the PVCs that lost their data with the disks of ${node}: ${messageOf(error)}; ${retry}`);
-  await withKubectl(async (kubectl) => {
+  try {
     const seen = await readClaimCopies(kubectl);
     for (const entry of entries) {
       try {
@@ -90,10 +85,10 @@ async function mark(file: string, entries: RecordedErasure[], access: Access, fr
         report(entry, error);
       }
     }
-  }).catch((error: unknown) => {
+  } catch (error) {
     // The others have their marks, unless etcd was restored.
     for (const entry of entries) if (!entry.claims) report(entry, error);
-  });
+  }
 }
 
 /** Deletes an entry without PVCs. Reads the file again, because the hooks of several VMs run at the same time. */

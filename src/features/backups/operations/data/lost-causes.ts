@@ -2,13 +2,12 @@
 import { cli, orrery } from "../../../../config/command-name.ts";
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
 import { messageOf } from "../../../../model/message.ts";
-import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../../operations/clients/cluster-description.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import { LiveCluster, quick } from "../../../../operations/clients/live-cluster.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
-import { quickRequests } from "../../../../operations/clients/query-cluster.ts";
 import { foreignText } from "../../../../operations/observed/platform/foreign-text.ts";
 import type { Cause } from "../../../../operations/observed/platform/types.ts";
-import { withPrivateFolder } from "../../../../util/private-folder.ts";
 import { databaseOf, isTemporary } from "./coverage.ts";
 import { erasedAnnotation } from "./erased-marks.ts";
 import { describeUnmounted, type LostClaims, readLostClaims, unmountedGuide } from "./lost-claims.ts";
@@ -49,9 +48,7 @@ export function readLostCausesWith(
   kubeconfig: KubeconfigText,
   backups: Backups,
 ): Promise<Cause[]> {
-  return withPrivateFolder(async ({ write }) =>
-    readLostCauses(cluster, quickRequests(await write("kubeconfig", kubeconfig)), backups),
-  );
+  return readLostCauses(cluster, LiveCluster.at(kubeconfig, quick).kubectl, backups);
 }
 
 /** Returns the cause that only a restore of an item ends; undefined if the item has its data. */

@@ -7,8 +7,9 @@ import { posix } from "node:path";
 import { shortName } from "../../../../model/node-names.ts";
 import { type Observation, observe } from "../../../../model/observation.ts";
 import { mapConcurrently } from "../../../../model/worker-pool.ts";
-import { ClusterTools, type RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
+import type { RunningCluster } from "../../../../operations/clients/cluster-description.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../../operations/clients/live-cluster.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import type { NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { readClaimCopies } from "../../../../operations/observed/storage/volume-copies.ts";
@@ -55,7 +56,7 @@ export interface LostClaims {
 export const unmountedGuide = "docs/volumes.md#a-user-volume-is-not-mounted";
 
 const nodesAtOnce = 8;
-const answerMs = 60_000;
+const answerSeconds = 60;
 
 /**
  * A copy is gone if its node shows that its folder is missing on a mounted disk, or if that node is neither in Kubernetes nor in `cluster`.
@@ -129,12 +130,11 @@ async function readMissing(cluster: RunningCluster, copies: Copy[]): Promise<Map
   const asked = cluster.nodes.filter(({ name }) => byNode.has(name));
   const seen = new Map<string, Observation<Missing>>();
   if (asked.length === 0) return seen;
-  await new ClusterTools(cluster, AbortSignal.timeout(answerMs)).use(({ talosctl }) =>
-    mapConcurrently(asked, nodesAtOnce, async (node) => {
-      const folders = byNode.get(node.name)?.flatMap(({ folder }) => folder ?? []) ?? [];
-      seen.set(node.name, await observe(() => missingOn(node, folders, talosctl)));
-    }),
-  );
+  const { talosctl } = await new LiveCluster(cluster, { seconds: answerSeconds }).connect();
+  await mapConcurrently(asked, nodesAtOnce, async (node) => {
+    const folders = byNode.get(node.name)?.flatMap(({ folder }) => folder ?? []) ?? [];
+    seen.set(node.name, await observe(() => missingOn(node, folders, talosctl)));
+  });
   return seen;
 }
 

@@ -2,9 +2,8 @@
 
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
 import { type Observation, observe } from "../../../../model/observation.ts";
-import { kubectlFor } from "../../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../../operations/clients/live-cluster.ts";
 import { readVolumeCopies } from "../../../../operations/observed/storage/volume-copies.ts";
-import { withPrivateFolder } from "../../../../util/private-folder.ts";
 import { type Coverage, readCoverage } from "./coverage.ts";
 
 interface DataPlace extends Pick<Coverage, "kind" | "namespace" | "name" | "hasNoData"> {
@@ -14,30 +13,28 @@ interface DataPlace extends Pick<Coverage, "kind" | "namespace" | "name" | "hasN
 }
 
 /** A cluster that is down must not delay the end of a command for long. */
-const answerMs = 20_000;
+const answerSeconds = 20;
 
 export function readDataPlaces(
   kubeconfig: KubeconfigText,
-  timeoutMs: number = answerMs,
+  seconds: number = answerSeconds,
 ): Promise<Observation<DataPlace[]>> {
-  return observe(() =>
-    withPrivateFolder(async ({ write }) => {
-      const kubectl = kubectlFor(await write("kubeconfig", kubeconfig), AbortSignal.timeout(timeoutMs));
-      const all = await readCoverage(kubectl);
-      if (all.length === 0) return [];
-      const { holdings } = await readVolumeCopies(kubectl);
-      return all
-        .filter(({ partOf }) => !partOf)
-        .map(({ kind, namespace, name, lastBackup, hasNoData }) => {
-          const parts = all.filter((each) => each.namespace === namespace && each.partOf === name);
-          const claims = (kind === "volume" ? [{ name }] : parts).map((each) => `${namespace}/${each.name}`);
-          const copies = holdings.flatMap((each) =>
-            each.volumes.some((label) => claims.includes(label)) ? each.copies : [],
-          );
-          const hasBackup = lastBackup.isKnown && lastBackup.value !== undefined;
-          const nodes = [...new Set(copies.map(({ node }) => node))];
-          return { kind, namespace, name, hasBackup, nodes, ...(hasNoData && { hasNoData }) };
-        });
-    }),
-  );
+  return observe(async () => {
+    const { kubectl } = LiveCluster.at(kubeconfig, { seconds });
+    const all = await readCoverage(kubectl);
+    if (all.length === 0) return [];
+    const { holdings } = await readVolumeCopies(kubectl);
+    return all
+      .filter(({ partOf }) => !partOf)
+      .map(({ kind, namespace, name, lastBackup, hasNoData }) => {
+        const parts = all.filter((each) => each.namespace === namespace && each.partOf === name);
+        const claims = (kind === "volume" ? [{ name }] : parts).map((each) => `${namespace}/${each.name}`);
+        const copies = holdings.flatMap((each) =>
+          each.volumes.some((label) => claims.includes(label)) ? each.copies : [],
+        );
+        const hasBackup = lastBackup.isKnown && lastBackup.value !== undefined;
+        const nodes = [...new Set(copies.map(({ node }) => node))];
+        return { kind, namespace, name, hasBackup, nodes, ...(hasNoData && { hasNoData }) };
+      });
+  });
 }

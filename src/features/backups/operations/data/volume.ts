@@ -78,7 +78,7 @@ async function backUp(item: BackupItem, context: DataContext): Promise<"empty" |
   await keepGoodBackups([item], {
     stack: hintedStack(context.cluster),
     pointsOf: () => list(item, context),
-    withKubectl: (work) => work(context.kubectl),
+    reach: async () => context,
     warn: context.warn ?? context.progress,
   });
   return result;

@@ -5,8 +5,9 @@ import { type Finding, textsOf } from "../../../../model/findings.ts";
 import { decided } from "../../../../model/guards.ts";
 import { observe } from "../../../../model/observation.ts";
 import { allowed, enforce, refused, refusedIf } from "../../../../model/verdict.ts";
+import type { RunningCluster } from "../../../../operations/clients/cluster-description.ts";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster, type Tools } from "../../../../operations/clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../../../../operations/clients/live-cluster.ts";
 import { describeMissing, findMachine } from "../../../../operations/observed/find-machine.ts";
 import { unprovenProblem } from "../../../../operations/observed/owned-vms.ts";
 import { VmDeletions } from "../../../../operations/observed/vm-deletions.ts";
@@ -100,7 +101,8 @@ export async function deleteMachines(machines: Machines): Promise<void> {
   const control = vms.length > 0 ? new VmControl(await machines.api()) : undefined;
   const metal = cluster.nodes.filter(({ name }) => !machines.vms.some((vm) => vm.name === name));
   await Promise.all(vms.map((vm) => control?.cutPower(vm)));
-  await new ClusterTools(cluster).use((tools) => Promise.all(metal.map((node) => reset(node, machines, tools))));
+  const tools = await new LiveCluster(cluster).connect();
+  await Promise.all(metal.map((node) => reset(node, machines, tools)));
   for (const vm of vms) {
     log(`deleting the VM of ${vm.node}`);
     await control?.api.run("DELETE", `${pathOf(vm)}?purge=1`);

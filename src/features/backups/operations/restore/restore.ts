@@ -11,9 +11,10 @@ import { messageOf, withoutHint } from "../../../../model/message.ts";
 import { observe } from "../../../../model/observation.ts";
 import { deleteBindings } from "../../../../operations/access/bindings.ts";
 import { controlPlanesOf } from "../../../../operations/clients/cluster-nodes.ts";
-import { Operation, type Tools } from "../../../../operations/clients/cluster-tools.ts";
 import { failedWith } from "../../../../operations/clients/errors.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import type { Tools } from "../../../../operations/clients/live-cluster.ts";
+import { Operation } from "../../../../operations/clients/operation.ts";
 import type { NodeAddress } from "../../../../operations/clients/talosctl.ts";
 import { readAlarm } from "../../../../operations/etcd/alarms.ts";
 import { corruptIds, readEtcd } from "../../../../operations/etcd/members.ts";
@@ -34,9 +35,10 @@ import {
 } from "../../../../operations/snapshots/snapshot-file.ts";
 import { documentsOf } from "../../../../talos/config/configuration-diff.ts";
 import { etcdPartition } from "../../../../talos/nodes/system-partitions.ts";
+import { withPrivateFile, withPrivateFolder } from "../../../../util/private-folder.ts";
 import { requireWithin, waitUntil } from "../../../../util/wait.ts";
 import { fileTime } from "../backup.ts";
-import { markErasures, noteErasure, through } from "../data/erasures.ts";
+import { markErasures, noteErasure } from "../data/erasures.ts";
 import { keepSnapshots, renewJobAccount } from "../kept-snapshots.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "../take.ts";
 import { readStorageFolders } from "../volume-folders.ts";
@@ -77,78 +79,82 @@ export class Restore extends Operation<RestoreOptions> {
    * @throws Error before anything changes if etcd has a quorum, or the snapshot is damaged or from another cluster
    */
   run(): Promise<string | undefined> {
-    return this.tools.use(async (tools) => {
-      const { cluster, record, erasures, store, hasJob, log } = this.options;
-      let working = await this.working(tools);
-      const found = readProgress(record);
-      if (found?.isOutdated) for (const warning of abandonRestore(record)) log(`warning: ${warning}`);
-      let begun: Progress | undefined = found?.isOutdated ? undefined : found;
-      if (working.length > 0 && begun === undefined) throw await this.quorumError(working, tools);
-      const all = await this.controlPlanes(tools);
-      const configured = all.filter(({ state }) => state !== "unconfigured");
-      const [first] = configured;
-      if (!first) {
-        throw new Error(
-          `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${hintedStack(cluster.name)} --refresh`)}, ` +
-            'which applies it and stops with "has lost its data", then restore the snapshot',
-        );
+    return withPrivateFile("restored.db", "", (plain) => this.restore(plain));
+  }
+
+  /** @param plain private file for the decrypted snapshot */
+  private async restore(plain: string): Promise<string | undefined> {
+    const tools = await this.live.connect();
+    const { cluster, record, erasures, store, hasJob, log } = this.options;
+    let working = await this.working(tools);
+    const found = readProgress(record);
+    if (found?.isOutdated) for (const warning of abandonRestore(record)) log(`warning: ${warning}`);
+    let begun: Progress | undefined = found?.isOutdated ? undefined : found;
+    if (working.length > 0 && begun === undefined) throw await this.quorumError(working, tools);
+    const all = await this.controlPlanes(tools);
+    const configured = all.filter(({ state }) => state !== "unconfigured");
+    const [first] = configured;
+    if (!first) {
+      throw new Error(
+        `no control plane of cluster ${cluster.name} has a configuration; run ${orrery(`up ${hintedStack(cluster.name)} --refresh`)}, ` +
+          'which applies it and stops with "has lost its data", then restore the snapshot',
+      );
+    }
+    const { file, checksum, password } = await this.open(first, plain, tools);
+    // Control planes that have started in the meantime can have formed a quorum.
+    working = await this.working(tools);
+    if (working.length > 0 && begun?.checksum !== checksum) throw await this.quorumError(working, tools);
+    const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
+    await this.requireConsent(used, tools);
+    try {
+      let areKept = false;
+      if (working.length === 0 || !begun) {
+        const workers = cluster.nodes.filter(({ role }) => role === "worker");
+        const snapshot = this.options.snapshot?.name ?? "none";
+        begun = { checksum, snapshot, workers: await readWorkers(workers, tools.talosctl) };
+        await this.wipe(used, password, tools);
+        areKept = store !== undefined && (await keepSnapshots(store, file, log));
+        await this.recover(first, file, begun, tools);
       }
-      const { file, checksum, password } = await this.open(first, tools);
-      // Control planes that have started in the meantime can have formed a quorum.
-      working = await this.working(tools);
-      if (working.length > 0 && begun?.checksum !== checksum) throw await this.quorumError(working, tools);
-      const used = working.length > 0 ? [] : configured.filter(({ state }) => state === "has-data");
-      await this.requireConsent(used, tools);
-      try {
-        let areKept = false;
-        if (working.length === 0 || !begun) {
-          const workers = cluster.nodes.filter(({ role }) => role === "worker");
-          const snapshot = this.options.snapshot?.name ?? "none";
-          begun = { checksum, snapshot, workers: await readWorkers(workers, tools.talosctl) };
-          await this.wipe(used, password, tools);
-          areKept = store !== undefined && (await keepSnapshots(store, file, log));
-          await this.recover(first, file, begun, tools);
-        }
-        log("waiting for Kubernetes");
-        const timeoutSeconds = this.options.healthTimeoutSeconds;
-        const request = { cluster: cluster.name, talos: cluster.talos, controlPlanes: configured, timeoutSeconds };
-        await waitForKubernetes(request, tools.talosctl, (kubeconfig) => tools.write("kubeconfig", kubeconfig), log);
-        const { workers } = begun;
-        // Until now, there was no API to hold the lock.
-        await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
-          await revokeAfterRestore((await tools.kubectl()).kubectl, log);
-          // Overdue backups of the empty volumes start as soon as pods run.
-          await markErasures(erasures, { withKubectl: through(tools) });
-          if (hasJob && !areKept) await renewJobAccount((await tools.kubectl()).kubectl);
-          // The snapshot can be older than the cordon.
-          await new SetAside(this.options).run();
-          await renewLonghornDisks(
-            cluster.nodes.map(({ name }) => name),
-            tools,
-            log,
-          );
-          await restartWorkers(workers, tools, this.options);
-          if (configured.length > 1) log("waiting for the other control plane nodes to join etcd");
-          await waitForVoters(request, tools.talosctl);
-          // A webhook for PVCs can have needed the workers.
-          await markErasures(erasures, { withKubectl: through(tools), warn: (text) => log(`warning: ${text}`) });
-          log("waiting for the nodes to report their state");
-          await waitForCurrentReadiness(tools, log);
-        });
-      } catch (error) {
-        const reason = withoutHint(error);
-        throw new Error(
-          `the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`,
-          { cause: error },
+      rmSync(plain, { force: true });
+      log("waiting for Kubernetes");
+      const timeoutSeconds = this.options.healthTimeoutSeconds;
+      const request = { cluster: cluster.name, talos: cluster.talos, controlPlanes: configured, timeoutSeconds };
+      await waitForKubernetes(request, tools.talosctl, log);
+      const { workers } = begun;
+      // Until now, there was no API to hold the lock.
+      await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
+        await revokeAfterRestore(tools.kubectl, log);
+        // Overdue backups of the empty volumes start as soon as pods run.
+        await markErasures(erasures, { kubectl: tools.kubectl });
+        if (hasJob && !areKept) await renewJobAccount(tools.kubectl);
+        // The snapshot can be older than the cordon.
+        await new SetAside(this.options).run();
+        await renewLonghornDisks(
+          cluster.nodes.map(({ name }) => name),
+          tools,
+          log,
         );
-      } finally {
-        // A snapshot contains the alarms of its time.
-        const alarm = await readAlarm(cluster, tools.talosctl);
-        if (alarm) log(`warning: ${alarm.message}`);
-      }
-      rmSync(record, { force: true });
-      return working.length > 0 ? found?.startedAt : undefined;
-    });
+        await restartWorkers(workers, tools, this.options);
+        if (configured.length > 1) log("waiting for the other control plane nodes to join etcd");
+        await waitForVoters(request, tools.talosctl);
+        // A webhook for PVCs can have needed the workers.
+        await markErasures(erasures, { kubectl: tools.kubectl, warn: (text) => log(`warning: ${text}`) });
+        log("waiting for the nodes to report their state");
+        await waitForCurrentReadiness(tools, log);
+      });
+    } catch (error) {
+      const reason = withoutHint(error);
+      throw new Error(`the restore of cluster ${cluster.name} has stopped: ${reason}; the same command continues it`, {
+        cause: error,
+      });
+    } finally {
+      // A snapshot contains the alarms of its time.
+      const alarm = await readAlarm(cluster, tools.talosctl);
+      if (alarm) log(`warning: ${alarm.message}`);
+    }
+    rmSync(record, { force: true });
+    return working.length > 0 ? found?.startedAt : undefined;
   }
 
   /** Returns the control planes whose quorum forbids a restore. */
@@ -203,12 +209,11 @@ export class Restore extends Operation<RestoreOptions> {
     );
   }
 
-  /** Decrypts and checks the snapshot. */
-  private async open(node: NodeAddress, { talosctl, write }: Tools) {
+  /** Decrypts the snapshot into `file`, and checks it. */
+  private async open(node: NodeAddress, file: string, { talosctl }: Tools) {
     const { cluster, snapshot, identities } = this.options;
     const identity = identityOf(await talosctl.machineConfiguration(node));
     if (!snapshot) return { checksum: "", password: identity.password };
-    const file = await write("restored.db", "");
     await decrypt(snapshot.name, snapshot.file, file, { password: async () => identity.password, identities });
     const checksum = await requireIntact(snapshot.name, file);
     await requireFrom(snapshot.name, file, cluster.name, identity);
@@ -238,15 +243,17 @@ export class Restore extends Operation<RestoreOptions> {
     const { cluster, folder, erasures, healthTimeoutSeconds, log } = this.options;
     const { talosctl } = tools;
     for (const node of nodes) {
-      const copy = await copyDatabase(node, tools).catch((error: unknown) => {
-        // A damaged disk is a reason for a restore.
-        if (!failedWith(error, "missing-file", "damaged-disk")) throw error;
-        log(`cannot save the old data of ${node.name}: ${messageOf(error)}`);
+      await withPrivateFolder(async (_, parent) => {
+        const copy = await copyDatabase(node, talosctl, parent).catch((error: unknown) => {
+          // A damaged disk is a reason for a restore.
+          if (!failedWith(error, "missing-file", "damaged-disk")) throw error;
+          log(`cannot save the old data of ${node.name}: ${messageOf(error)}`);
+        });
+        if (!copy) return;
+        const name = `${cluster.name}-${fileTime()}-replaced-on-${node.name}`;
+        const path = await keepSnapshot(copy, name, { folder, password: async () => password });
+        log(`saved the old data of ${node.name} as ${path}`);
       });
-      if (!copy) continue;
-      const name = `${cluster.name}-${fileTime()}-replaced-on-${node.name}`;
-      const path = await keepSnapshot(copy, name, { folder, password: async () => password });
-      log(`saved the old data of ${node.name} as ${path}`);
     }
     // Saving can take minutes, in which the cluster can have recovered, or another run can have restored it.
     const working = await this.working(tools);

@@ -4,7 +4,7 @@
  */
 
 import { observe } from "../../../../model/observation.ts";
-import type { Tools } from "../../../../operations/clients/cluster-tools.ts";
+import type { Tools } from "../../../../operations/clients/live-cluster.ts";
 import { unmetBy } from "../../../../operations/clients/progress.ts";
 import { isReady } from "../../../../operations/observed/storage/volume-types.ts";
 import { waitUntil } from "../../../../util/wait.ts";
@@ -19,7 +19,7 @@ const reportSeconds = 180;
  */
 export async function waitForCurrentReadiness(tools: Tools, log: (message: string) => void): Promise<void> {
   const stale = async (): Promise<string[]> => {
-    const objects = await (await tools.kubectl()).objects();
+    const objects = await tools.kubernetes.objects();
     const reasons = tools.cluster.nodes.map(async (node) => {
       const status = objects.find(({ metadata }) => metadata.name === node.name)?.status;
       if (!isReady(status)) return [];

@@ -8,7 +8,7 @@
 
 import { messageOf } from "../../../../model/message.ts";
 import { observe } from "../../../../model/observation.ts";
-import type { Tools } from "../../../../operations/clients/cluster-tools.ts";
+import type { Tools } from "../../../../operations/clients/live-cluster.ts";
 import { type NodeAddress, problemOf, type Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
 import { requireWithin } from "../../../../util/wait.ts";

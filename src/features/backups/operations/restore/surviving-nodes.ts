@@ -2,8 +2,9 @@
 
 import { type Observation, observe } from "../../../../model/observation.ts";
 import { etcdState } from "../../../../operations/clients/bootstrap-state.ts";
+import type { RunningCluster } from "../../../../operations/clients/cluster-description.ts";
 import { controlPlanesOf, type GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster, type Tools } from "../../../../operations/clients/cluster-tools.ts";
+import { LiveCluster, type Tools } from "../../../../operations/clients/live-cluster.ts";
 import { readAlarm } from "../../../../operations/etcd/alarms.ts";
 import { ownershipOf } from "../../../../operations/guards/state-owner.ts";
 import { describeMissing, findWaiting, unknownMachineProblem } from "../../../../operations/observed/find-machine.ts";
@@ -47,20 +48,19 @@ interface KnownVms {
 
 type ObservedNodeState = Pick<NodeRemains, "state" | "reason" | "hasVm">;
 
-export function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Remains> {
-  return new ClusterTools(cluster).use(async (tools) => {
-    const asked = await Promise.all(
-      cluster.nodes.map(async (node) => ({ node, found: await find(node, cluster, known, tools) })),
-    );
-    const answering = asked.flatMap(({ node, found }) => (found.state === "alive" ? node : []));
-    const hasQuorum = (await withQuorum(controlPlanesOf(answering), tools.talosctl)).length > 0;
-    const nodes = asked.map(async ({ node, found }): Promise<NodeRemains> => {
-      const isEmpty = !hasQuorum && found.state === "alive" && (await isIdle(node, tools));
-      return { name: node.name, role: node.role, ...(isEmpty ? { state: "idle" } : found) };
-    });
-    const alarm = hasQuorum && (await readAlarm(cluster, tools.talosctl));
-    return { hasQuorum, nodes: await Promise.all(nodes), ...(alarm ? { alarm: alarm.message } : {}) };
+export async function remainsOf(cluster: RunningCluster, known: KnownVms): Promise<Remains> {
+  const tools = await new LiveCluster(cluster).connect();
+  const asked = await Promise.all(
+    cluster.nodes.map(async (node) => ({ node, found: await find(node, cluster, known, tools) })),
+  );
+  const answering = asked.flatMap(({ node, found }) => (found.state === "alive" ? node : []));
+  const hasQuorum = (await withQuorum(controlPlanesOf(answering), tools.talosctl)).length > 0;
+  const nodes = asked.map(async ({ node, found }): Promise<NodeRemains> => {
+    const isEmpty = !hasQuorum && found.state === "alive" && (await isIdle(node, tools));
+    return { name: node.name, role: node.role, ...(isEmpty ? { state: "idle" } : found) };
   });
+  const alarm = hasQuorum && (await readAlarm(cluster, tools.talosctl));
+  return { hasQuorum, nodes: await Promise.all(nodes), ...(alarm ? { alarm: alarm.message } : {}) };
 }
 
 async function find(

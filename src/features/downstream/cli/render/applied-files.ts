@@ -2,12 +2,13 @@
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 import { observe } from "../../../../model/observation.ts";
+import { LiveCluster } from "../../../../operations/clients/live-cluster.ts";
 import { stateOf } from "../../../../operations/managed/machine-states.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import { waitFor } from "../../../gitops/cli/git-waits.ts";
 import type { Rerendering } from "../../../gitops/cli/render/render-steps.ts";
 import { type Pool, readProgress } from "../../operations/git-progress.ts";
-import { pauseOf, readClustersWith } from "../../operations/pause.ts";
+import { pauseOf, readClusters } from "../../operations/pause.ts";
 import { controlPlaneOf } from "../../resources/misnamed-control-planes.ts";
 
 /** Returns the previously rendered files of downstream clusters that were never created. */
@@ -19,7 +20,7 @@ export async function unappliedClusters({ earlier, downstream }: Rerendering, de
   );
   const kubeconfig = deployed.kubeconfig?.();
   if (unrecorded.length === 0 || kubeconfig === undefined) return [];
-  const running = await observe(() => readClustersWith(kubeconfig));
+  const running = await observe(() => readClusters(LiveCluster.at(kubeconfig).kubectl));
   return unrecorded.filter((path) => running.isKnown && !running.value.has(nameOf(path)));
 }
 

@@ -19,7 +19,7 @@ import {
   type Verdict,
 } from "../../../../model/verdict.ts";
 import { keepClaims } from "../../../../operations/charts/kept-claims.ts";
-import { downstreamKubeconfig } from "../../../../operations/managed/running-cluster.ts";
+import { downstreamKubeconfig } from "../../../../operations/managed/downstream-cluster.ts";
 import { clusterInState } from "../../../../operations/observed/deployed-nodes.ts";
 import type { GitReader } from "../../../../operations/observed/gitops-objects.ts";
 import { checkRenderedHazards } from "../../../../program/guards/live-hazards.ts";

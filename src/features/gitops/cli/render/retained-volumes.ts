@@ -35,7 +35,7 @@ export async function retainBeforeRender(
   const seen = await states?.(async (read) => {
     // Imported on demand, because they load the engine.
     const { retainExistingVolumes } = await import("../../../../addons/delivery/retained-volumes.ts");
-    const { downstreamKubeconfig } = await import("../../../../operations/managed/running-cluster.ts");
+    const { downstreamKubeconfig } = await import("../../../../operations/managed/downstream-cluster.ts");
     const { clusterInState } = await import("../../../../operations/observed/deployed-nodes.ts");
     const deployed = await read(facts.name);
     for (const { release, before } of edits) {

@@ -18,7 +18,7 @@ import type { KubernetesObject } from "../../../../../src/lab/talos/interface.ts
 import { timestamp } from "../../../../../src/lab/world/clock.ts";
 import type { ClusterFacts } from "../../../../../src/model/facts.ts";
 import { observe } from "../../../../../src/model/observation.ts";
-import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../../src/operations/clients/live-cluster.ts";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openRig, type Rig } from "../../../parts/talos/operations-rig.ts";
 
@@ -103,7 +103,7 @@ describe("backups of a database", () => {
 
   function test(title: string, work: () => Promise<void>): void {
     it(title, () =>
-      new ClusterTools(rig.options.cluster).use(async (tools) => {
+      new LiveCluster(rig.options.cluster).connect().then(async (tools) => {
         const metadata = { namespace: `shop${++count}`, name: "orders" };
         const spec = { storage: { size: "1Gi", storageClass: "local" }, bootstrap: { initdb: { database: "shop" } } };
         [item, manifest, warnings] = [
@@ -111,7 +111,7 @@ describe("backups of a database", () => {
           { apiVersion, kind: "Cluster", metadata, spec },
           [],
         ];
-        const { kubectl } = await tools.kubectl();
+        const { kubectl } = tools;
         context = {
           cluster: "luna",
           kubectl,

@@ -102,7 +102,7 @@ describe("the backups of an emptied volume", () => {
   });
 
   it("only get a warning from `up` if the bucket cannot be read", async () => {
-    const keeper = { stack: "luna", withKubectl: (work) => work(rig.context.kubectl), warn: rig.context.warn };
+    const keeper = { stack: "luna", reach: async () => rig.context, warn: rig.context.warn };
     await keepGoodBackups([item], { ...keeper, pointsOf: () => Promise.reject(new Error("timeout")) });
     assert.deepEqual(rig.warnings, ["cannot make sure that volume photos/library keeps its last good backup: timeout"]);
     await keepGoodBackups([item], { ...keeper, pointsOf: points });

@@ -9,7 +9,7 @@ import { pointFor } from "../../../../../src/features/backups/operations/data/po
 import { secretMethod } from "../../../../../src/features/backups/operations/data/secret.ts";
 import type { BackupItem, DataContext } from "../../../../../src/features/backups/operations/data/types.ts";
 import { openbaoData } from "../../../../../src/lab/vault/snapshots.ts";
-import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../../src/operations/clients/live-cluster.ts";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openRig } from "../../../parts/talos/operations-rig.ts";
 
@@ -40,9 +40,9 @@ describe("backups of OpenBAO and of Secrets", () => {
     const settings = { cluster: "luna", password: "password", schedule: "37 0 * * *", keepDays: 14, keepAtLeast: 7 };
     const output = { progress() {}, warn: (text: string) => void warnings.push(text) };
     return () =>
-      new ClusterTools(rig.options.cluster).use(async (tools) =>
-        work({ ...settings, ...output, access: s3.access, kubectl: (await tools.kubectl()).kubectl }),
-      );
+      new LiveCluster(rig.options.cluster)
+        .connect()
+        .then(async (tools) => work({ ...settings, ...output, access: s3.access, kubectl: tools.kubectl }));
   }
 
   before(async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { scheduledJobProblem } from "../../../../../src/features/backups/operations/scheduled-job.ts";
 
 const specOf = (image: string) => ({ template: { spec: { initContainers: [{ image }], containers: [] } } });
@@ -20,10 +21,9 @@ async function tested(jobs: object[], status: object = ended("Complete"), state?
   };
   const problem = await scheduledJobProblem({
     async kubectl(verb, type = "", file = "") {
-      if (verb === "create") created.push(JSON.parse(file));
+      if (verb === "create") created.push(JSON.parse(readFileSync(file, "utf8")));
       return JSON.stringify(answers[type]);
     },
-    write: async (_, content) => String(content),
     timeoutSeconds: 0,
     log() {},
   });

@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { observeDownstream } from "../../../../../src/features/downstream/operations/observe-staging.ts";
-import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
+import { LiveCluster } from "../../../../../src/operations/clients/live-cluster.ts";
 import { observeStaging } from "../../../../../src/operations/upgrade/observe-staging.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 
 describe("a downstream cluster of staging that has no resources in the state", () => {
   const kubectl = async (...args) => (args.join().includes("media") ? assert.fail("no route") : '{"items":[]}');
-  before(() => mock.method(ClusterTools.prototype, "use", (work) => work({ kubectl: async () => ({ kubectl }) })));
+  before(() => {
+    mock.method(LiveCluster.prototype, "kubeconfig", async () => "");
+    mock.method(LiveCluster.prototype, "send", (args) => kubectl(...args));
+  });
   after(() => mock.restoreAll());
 
   async function problemWith(outputs) {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { publishToSveltos } from "../../../../../src/features/rotation/operations/sveltos-trust.ts";
 
 const kubeconfig = (authorities: string, token: string) =>
@@ -9,10 +10,10 @@ const kubeconfig = (authorities: string, token: string) =>
 async function patchesFor(data?: object): Promise<unknown[]> {
   const patches: unknown[] = [];
   const kubectl = async (verb: string, ...args: string[]) => {
-    if (verb === "patch") patches.push(JSON.parse(args[args.indexOf("--patch-file") + 1] ?? ""));
+    if (verb === "patch") patches.push(JSON.parse(readFileSync(args[args.indexOf("--patch-file") + 1] ?? "", "utf8")));
     return data ? JSON.stringify({ metadata: { resourceVersion: "7" }, data }) : "";
   };
-  await publishToSveltos("old\nnew\n", kubectl, async (_, content) => String(content));
+  await publishToSveltos("old\nnew\n", kubectl);
   return patches;
 }
 

@@ -4,8 +4,10 @@
  */
 import type { KubernetesObject } from "../../../../../model/facts.ts";
 import type { KubeconfigText } from "../../../../../model/kubeconfig.ts";
+import { explained } from "../../../../../model/message.ts";
 import { failedWith } from "../../../../../operations/clients/errors.ts";
-import { type Kubectl, listObjects, readObject, withKubectl } from "../../../../../operations/clients/kubectl.ts";
+import { type Kubectl, listObjects, readObject } from "../../../../../operations/clients/kubectl.ts";
+import { LiveCluster } from "../../../../../operations/clients/live-cluster.ts";
 import { mergeInto } from "../../../../../operations/clients/write-objects.ts";
 import type { Incarnation } from "../folders.ts";
 import type { BackupItem, DataContext } from "../types.ts";
@@ -65,9 +67,9 @@ export async function readDatabase({ namespace, name }: Place, kubectl: Kubectl)
   }
 }
 
-export function hasDatabase(place: Place, kubeconfig: KubeconfigText): Promise<boolean> {
+export async function hasDatabase(place: Place, kubeconfig: KubeconfigText): Promise<boolean> {
   const purpose = `cannot check whether ${databaseId(place)} exists`;
-  return withKubectl(kubeconfig, purpose, async (kubectl) => (await readDatabase(place, kubectl)) !== undefined);
+  return (await explained(purpose, readDatabase(place, LiveCluster.at(kubeconfig).kubectl))) !== undefined;
 }
 
 /** Applies a JSON merge patch. */

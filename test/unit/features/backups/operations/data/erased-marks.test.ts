@@ -112,7 +112,7 @@ describe("volumes on replaced disks", () => {
     it(title, async () => {
       const { claim, cluster, kubectl } = clusterWith(source, mark);
       assert.deepEqual((await readLostClaims(cluster, kubectl)).lost, []);
-      await recordErasure(file, replaced, erasureOf(false, configuration), { withKubectl: (work) => work(kubectl) });
+      await recordErasure(file, replaced, erasureOf(false, configuration), { kubectl });
       const { lost } = await readLostClaims(cluster, kubectl);
       const step = (await isLostClaim(claim, cluster, kubectl)) ? "replaced" : "filled";
       assert.equal(lost.length > 0 ? step : "kept", expected);
@@ -129,10 +129,9 @@ describe("volumes on replaced disks", () => {
       const { claim, calls, cluster, kubectl } = clusterWith(source);
       const warnings: string[] = [];
       const warn = (text) => void warnings.push(text);
-      const access = { withKubectl: (work) => work(kubectl), warn };
+      const access = { kubectl, warn };
       const failing = (verb) => ({
-        withKubectl: (work) =>
-          work((...args) => (args[0] === verb ? Promise.reject(new Error("down")) : kubectl(...args))),
+        kubectl: (...args) => (args[0] === verb ? Promise.reject(new Error("down")) : kubectl(...args)),
         warn,
       });
       let nowMs = 0;
@@ -154,7 +153,7 @@ describe("volumes on replaced disks", () => {
         "note-b": note("b", false),
         wipe: note("a", true),
         run: () => markErasures(file, access, nowMs),
-        "run-early": () => markErasures(file, { withKubectl: access.withKubectl }, nowMs),
+        "run-early": () => markErasures(file, { kubectl }, nowMs),
         "run-down": () => markErasures(file, failing("get"), nowMs),
         "run-no-patch": () => markErasures(file, failing("patch"), nowMs),
         "run-no-delete": () => markErasures(file, failing("delete"), nowMs),

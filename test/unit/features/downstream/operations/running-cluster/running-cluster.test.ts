@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Management } from "../../../../../../src/operations/managed/running-cluster.ts";
-import { readDownstreamCluster } from "../../../../../../src/operations/managed/running-cluster.ts";
+import type { Management } from "../../../../../../src/operations/managed/downstream-cluster.ts";
+import { readDownstreamCluster } from "../../../../../../src/operations/managed/downstream-cluster.ts";
 
 describe("the reader of a downstream cluster", () => {
   const machine = (name: string, status: object, labels = {}) => ({ metadata: { name, labels }, spec: {}, status });

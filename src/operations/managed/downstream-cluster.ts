@@ -2,10 +2,11 @@
 
 import { type BootstrapConfig, installedTalos } from "../../model/downstream-talos.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import type { RunningCluster } from "../clients/cluster-description.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { type Kubectl, kubectlFor, readObject, withKubectl } from "../clients/kubectl.ts";
+import { type Kubectl, readObject } from "../clients/kubectl.ts";
+import { type KubernetesAccess, LiveCluster } from "../clients/live-cluster.ts";
 import type { DataObject } from "../clients/objects.ts";
 import { machinesOf } from "./machines.ts";
 
@@ -13,19 +14,8 @@ type CredentialFile = "kubeconfig" | "talosconfig";
 
 type PlanesObject = { spec?: { replicas?: number; controlPlaneConfig?: { controlplane?: BootstrapConfig } } };
 
-/** Access to a management cluster. */
-export interface Management {
-  /** Talos version that selects the `talosctl` binary if a downstream cluster's own version is unknown. */
-  talos: string;
-  kubectl: Kubectl;
-}
-
-export function managementOf(cluster: RunningCluster, tools: ClusterTools = new ClusterTools(cluster)): Management {
-  return {
-    talos: cluster.talos,
-    kubectl: (...args) => tools.use(async ({ kubectl }) => (await kubectl()).kubectl(...args)),
-  };
-}
+/** Access to a management cluster. Its `talos` selects `talosctl` if a downstream cluster's own version is unknown. */
+export type Management = Pick<LiveCluster, "talos" | "kubectl">;
 
 /**
  * Reads a downstream cluster's nodes from its management cluster.
@@ -41,7 +31,7 @@ export async function readDownstreamCluster(management: Management, name: string
   const nodes = machines.flatMap(({ name, hostName = name, node = hostName, address, controlPlane }): GateNode[] =>
     address ? [{ name: node, address, role: controlPlane ? "controlplane" : "worker" }] : [],
   );
-  return downstreamCluster({ ...management, talos: minor ?? management.talos }, name, nodes);
+  return downstreamCluster({ kubectl: management.kubectl, talos: minor ?? management.talos }, name, nodes);
 }
 
 /** Returns the TalosControlPlane of a cluster. */
@@ -73,13 +63,12 @@ export async function readCredentials(management: Kubectl, cluster: string, file
   return Buffer.from(text, "base64").toString();
 }
 
-/** Runs `work` with the Kubernetes API of a downstream cluster. */
-export async function inDownstream<T>(
-  management: Kubectl,
-  cluster: string,
-  work: (kubectl: Kubectl) => Promise<T>,
-): Promise<T> {
-  return withKubectl(await readCredentials(management, cluster, "kubeconfig"), "its Kubernetes API", work);
+/**
+ * Returns access to the Kubernetes API of a downstream cluster.
+ * @throws NoCredentialsError
+ */
+export async function reachDownstream(management: Kubectl, cluster: string): Promise<KubernetesAccess> {
+  return LiveCluster.at(await readCredentials(management, cluster, "kubeconfig"));
 }
 
 /**
@@ -91,7 +80,7 @@ export function readCredentialsWith(
   cluster: string,
   file: CredentialFile,
 ): Promise<string> {
-  return readCredentials(kubectlFor(kubeconfig), cluster, file);
+  return readCredentials(LiveCluster.atFile(kubeconfig).kubectl, cluster, file);
 }
 
 export function downstreamKubeconfig(
@@ -99,6 +88,5 @@ export function downstreamKubeconfig(
   cluster: string,
   timeoutSeconds: number,
 ): Promise<string> {
-  const tools = new ClusterTools(management, AbortSignal.timeout(timeoutSeconds * 1000));
-  return readCredentials(managementOf(management, tools).kubectl, cluster, "kubeconfig");
+  return readCredentials(new LiveCluster(management, { seconds: timeoutSeconds }).kubectl, cluster, "kubeconfig");
 }
