@@ -11,7 +11,7 @@ import type { PlannedChange } from "../../src/model/effects.ts";
 import { decided } from "../../src/model/guards.ts";
 import { observe } from "../../src/model/observation.ts";
 import { types } from "../../src/model/resource-types.ts";
-import { fullTypeOf, nameOf } from "../../src/model/urn.ts";
+import type { StoredResources } from "../../src/model/stored-resources.ts";
 import { allowed, enforce, refused, refusedIf, unknown } from "../../src/model/verdict.ts";
 import type { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
 import { verdictLog, withPreflight } from "../../src/operations/hooks/guard-hooks.ts";
@@ -20,8 +20,7 @@ import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 
 export interface ApiContext {
   api: ProxmoxApi;
-  /** Resources in the state, by URN. */
-  state: Record<string, { type: string; outputs: Record<string, unknown> }>;
+  state: StoredResources;
   deployed: DeployedStack;
 }
 
@@ -40,11 +39,6 @@ export interface ChangePlan {
 
 /** Reads Proxmox VE and returns the changes. `wanted` is undefined for a deletion, and `deployed` for a creation. */
 type Planner<T> = (wanted: T | undefined, deployed: T | undefined) => Promise<ChangePlan>;
-
-/** Returns the outputs of a resource in the state; undefined if it has none of this type and name. */
-export function outputsOf({ state }: Pick<ApiContext, "state">, type: string, name: string) {
-  return Object.entries(state).find(([urn]) => fullTypeOf(urn) === type && nameOf(urn) === name)?.[1].outputs;
-}
 
 /**
  * Registers the resources of one kind. Create an instance in every run: Pulumi needs its hooks to delete a resource
@@ -109,7 +103,7 @@ export class ApiResources<T> {
   }
 
   private outputs(name: string) {
-    return outputsOf(this.context, types.localCommand, name);
+    return this.context.state.outputsOf(types.localCommand, name);
   }
 
   /**

@@ -8,7 +8,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Observation, observe } from "../../src/model/observation.ts";
 import { types } from "../../src/model/resource-types.ts";
-import { isPartOf } from "../../src/model/urn.ts";
 import { mapConcurrently } from "../../src/model/worker-pool.ts";
 import { afterUp } from "../../src/operations/hooks/after-up.ts";
 import { refusalHook } from "../../src/operations/hooks/guard-hooks.ts";
@@ -153,7 +152,7 @@ export class RuleLists implements RuleKeeper {
   }
 
   private isEnabling(): boolean {
-    return !Object.keys(this.context.state).some((urn) => isPartOf(urn, types.talosCluster, types.firewallOptions));
+    return !this.context.state.within(types.talosCluster).has(types.firewallOptions);
   }
 
   private async plan(wanted: ListSettings | undefined, deployed: ListSettings | undefined): Promise<ChangePlan> {

@@ -6,7 +6,7 @@ import { settingsIn } from "../../src/model/api-settings.ts";
 import { isOfFamily, types } from "../../src/model/resource-types.ts";
 import { isPartOf } from "../../src/model/urn.ts";
 import { refusalHook } from "../../src/operations/hooks/guard-hooks.ts";
-import { type ApiContext, ApiResources, type ChangePlan, outputsOf } from "./api-resources.ts";
+import { type ApiContext, ApiResources, type ChangePlan } from "./api-resources.ts";
 import { type Bridge, planBridge } from "./sdn-apply.ts";
 import { planSdnObject, planSubnetRemoval, type SdnObject } from "./sdn-objects.ts";
 import { foreignChanges } from "./sdn-pending.ts";
@@ -71,7 +71,7 @@ export class SdnResources {
    * controller and VXLAN ID (VNI) unless it is renamed.
    */
   zone(name: string, id: string, values: SdnObject["values"], opts: Options): pulumi.Resource | undefined {
-    if (outputsOf(this.context, types.sdnZone, name)) return undefined;
+    if (this.context.state.outputsOf(types.sdnZone, name)) return undefined;
     const deployed = this.objects.deployed(name);
     const { controller, "vrf-vxlan": vni } = deployed?.id === id ? deployed.values : values;
     return this.objects.add(name, { kind: "zone", id, values: { ...values, controller, "vrf-vxlan": vni } }, opts);
@@ -81,7 +81,7 @@ export class SdnResources {
     const { resourceId: id, zone, tag, alias } = args;
     const vnet: SdnObject = { kind: "vnet", id, values: { zone, tag: String(tag), alias } };
     this.vnets.push(vnet);
-    if (outputsOf(this.context, types.vnet, name)) return new Vnet(name, args, opts);
+    if (this.context.state.outputsOf(types.vnet, name)) return new Vnet(name, args, opts);
     return this.objects.add(name, vnet, opts);
   }
 
@@ -122,7 +122,7 @@ async function planDisconnection(
 
 /** Returns the zones and controllers that the state names. */
 function deployedNames({ state }: ApiContext): string[] {
-  return Object.values(state).flatMap(({ type, outputs }) => {
+  return [...state].flatMap(({ type, outputs }) => {
     const object = settingsIn<Partial<SdnObject>>(outputs);
     const names = isOfFamily(type, "sdn")
       ? [outputs.sdnControllerEvpnId, type === types.sdnZone ? outputs.resourceId : outputs.zone]

@@ -7,20 +7,17 @@
 
 import { messageOf } from "../../src/model/message.ts";
 import { isOfFamily } from "../../src/model/resource-types.ts";
+import type { StoredResources } from "../../src/model/stored-resources.ts";
 import type { Client } from "../../src/proxmox/group-access.ts";
 import { blindSpot, bridgesIn, readReferences, usersOf } from "../../src/proxmox/guest-references.ts";
 import type { ListedGuest } from "../../src/proxmox/vms/vm-inventory.ts";
-import type { ApiContext } from "./api-resources.ts";
 import { existingObjects, listSubnets, type SdnObject } from "./sdn-objects.ts";
 import { onlineHosts } from "./sdn-pending.ts";
 import type { StoredSdn } from "./stored-sdn.ts";
 
 /** Returns the IDs of the VMs and containers in a state, which a destroy deletes. */
-export function storedGuestIds(
-  state: ApiContext["state"],
-  isIncluded: (urn: string) => boolean = () => true,
-): number[] {
-  return Object.entries(state).flatMap(([urn, { type, outputs }]) =>
+export function storedGuestIds(state: StoredResources, isIncluded: (urn: string) => boolean = () => true): number[] {
+  return [...state].flatMap(({ urn, type, outputs }) =>
     isOfFamily(type, "proxmox") && /:(Vm|Container|ClonedVm)\w*$/.test(type) && isIncluded(urn)
       ? Number(outputs.vmId)
       : [],

@@ -4,8 +4,7 @@
  */
 import { settingsIn } from "../../src/model/api-settings.ts";
 import { types } from "../../src/model/resource-types.ts";
-import { nameOf } from "../../src/model/urn.ts";
-import type { ApiContext } from "./api-resources.ts";
+import type { StoredResources } from "../../src/model/stored-resources.ts";
 import type { SdnObject } from "./sdn-objects.ts";
 
 export interface StoredSdn {
@@ -16,14 +15,14 @@ export interface StoredSdn {
   subnets: { vnet: string; cidr: string }[];
 }
 
-export function storedSdn(state: ApiContext["state"]): StoredSdn {
+export function storedSdn(state: StoredResources): StoredSdn {
   const stored: StoredSdn = { vnets: new Map(), subnets: [] };
-  for (const [urn, { type, outputs }] of Object.entries(state)) {
+  for (const { urn, name, type, outputs } of state) {
     const object = objectOf(type, outputs);
     if (object?.kind === "zone") stored.zone = object;
-    if (object?.kind === "vnet") stored.vnets.set(nameOf(urn), object);
+    if (object?.kind === "vnet") stored.vnets.set(name, object);
     if (type === types.subnet) stored.subnets.push({ vnet: String(outputs.vnet), cidr: String(outputs.cidr) });
-    if (type === types.sdnController && nameOf(urn) === "sdn-controller") {
+    if (type === types.sdnController && name === "sdn-controller") {
       const { sdnControllerEvpnId: id, asn, peers = [] } = outputs;
       stored.controller = { id: String(id), urn, asn: Number(asn), peers: peers as string[] };
     }

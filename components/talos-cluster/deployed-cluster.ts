@@ -2,24 +2,12 @@
 import { withoutUndefined } from "../../src/addons/merge.ts";
 import type { DeployedNode } from "../../src/model/facts.ts";
 import { types } from "../../src/model/resource-types.ts";
-import { chainOf, nameOf } from "../../src/model/urn.ts";
-import type { State } from "../../src/operations/hooks/read-state.ts";
+import type { StoredResources } from "../../src/model/stored-resources.ts";
 import { haSettings } from "../../src/proxmox/ha/state.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../src/proxmox/vms/vm-changes.ts";
 
-export type StoredResource = State[string] & { urn: string; name: string };
-
-export function resourcesIn(state: State): StoredResource[] {
-  return Object.entries(state).map(([urn, resource]) => ({ ...resource, urn, name: nameOf(urn) }));
-}
-
-/** Returns whether a stored resource belongs to a `TalosCluster`. Other components also have VMs and secrets. */
-export function isOfCluster({ urn }: StoredResource): boolean {
-  return chainOf(urn).includes(types.talosCluster);
-}
-
 /** Returns the nodes that have a VM or a configuration, by name. */
-export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
+export function nodesIn(own: StoredResources): Map<string, DeployedNode> {
   const nodes = new Map<string, DeployedNode>();
   for (const { name, type, outputs } of own) {
     if (type === types.vm) nodes.set(name, { ...nodes.get(name), ...nodeOf(name, outputs) });

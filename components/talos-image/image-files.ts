@@ -27,12 +27,11 @@ const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
 /** Returns the sizes in bytes that the files had when Orrery created them, by the names of their resources. */
 function recordedSizes({ state }: Pick<Context, "state">): Record<string, number> {
-  const images = Object.values(state).filter(({ type }) => type === types.talosImage);
-  return Object.assign({}, ...images.map(({ outputs }) => outputs.fileSizes));
+  return Object.assign({}, ...state.ofType(types.talosImage).map(({ outputs }) => outputs.fileSizes));
 }
 
 function hasRetainedFiles({ state }: Pick<Context, "state">): boolean {
-  return Object.values(state).some(({ type, outputs }) => type === types.talosImage && outputs.retainsFiles);
+  return state.ofType(types.talosImage).some(({ outputs }) => outputs.retainsFiles);
 }
 
 /**
@@ -42,7 +41,7 @@ function hasRetainedFiles({ state }: Pick<Context, "state">): boolean {
 export async function usedImagesProblems(context: Context, site: Site): Promise<string[]> {
   if (site.retiredImages !== "remove") return [];
   const problems: string[] = [];
-  for (const urn of Object.keys(context.state)) {
+  for (const urn of context.state.urns) {
     const problem = await observe(() => problemOf(context, site, urn));
     if (problem.isKnown && problem.value) problems.push(problem.value);
   }
@@ -62,7 +61,7 @@ async function findFile(api: Client, { id, path }: ReturnType<typeof placeOf>) {
 
 /** @param urn of any resource in the state */
 async function problemOf(context: Context, site: Site, urn: string): Promise<string | undefined> {
-  const { type = "", outputs = {} } = context.state[urn] ?? {};
+  const { type = "", outputs = {} } = context.state.get(urn) ?? {};
   if (!fileTypes.includes(type) || !isPartOf(urn, types.talosImage)) return undefined;
   const size = recordedSizes(context)[nameOf(urn)];
   const { host, storage, id } = placeOf(outputs);

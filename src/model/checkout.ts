@@ -3,6 +3,7 @@
  * deployed. The state stores them, so that a later run can tell whether its checkout is older.
  */
 import { types } from "./resource-types.ts";
+import type { StoredResources } from "./stored-resources.ts";
 
 export interface Commit {
   id: string;
@@ -87,10 +88,8 @@ export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {
  * because a stack output would make each commit show up as a change. `TalosCluster` records it at the start of an `up`,
  * and the deletion guard (the component that decides whether a stack may be destroyed) at the end.
  */
-export function storedCheckout(
-  resources: readonly { type: string; outputs?: Record<string, unknown> }[],
-): Checkout | undefined {
-  const recordOf = (wanted: string): unknown => resources.find(({ type }) => type === wanted)?.outputs?.checkout;
+export function storedCheckout(resources: StoredResources): Checkout | undefined {
+  const recordOf = (wanted: string): unknown => resources.ofType(wanted)[0]?.outputs.checkout;
   return (recordOf(types.talosCluster) ?? recordOf(types.deletionGuard)) as Checkout | undefined;
 }
 

@@ -9,6 +9,7 @@ import type { BgpConfig, MetalNode, NodeSettings, Release } from "../config/inde
 import type { AddonRecords } from "./addon-records.ts";
 import type { DeployedCanaries } from "./canaries.ts";
 import type { NodeImage } from "./node-image.ts";
+import type { StoredResources } from "./stored-resources.ts";
 import type { VmRecords } from "./vm-record.ts";
 
 export type Family = "ipv6" | "ipv4";
@@ -464,15 +465,8 @@ export interface Deployed {
   chartOf?: (addon: string) => DeployedChart | undefined;
   /** Returns what Orrery has deployed into Kubernetes, whatever a refresh has found. @default no run has recorded it */
   records?: () => AddonRecords;
-  /** Returns all resources of the state. A function, because their outputs contain secrets. @default unknown */
-  resources?: () => readonly {
-    urn: string;
-    name: string;
-    type: string;
-    /** Pulumi only gives the inputs to Orrery's commands, and not to the program. */
-    inputs?: Record<string, unknown>;
-    outputs: Record<string, unknown>;
-  }[];
+  /** All resources of the state. */
+  resources: StoredResources;
   /** Returns the outputs of the last successful `up`. A function, because they contain secrets. @default none */
   outputs?: () => Record<string, unknown>;
   /** Returns the namespace of a deployed add-on with a chart. */

@@ -4,6 +4,7 @@
  * an imported or recovered state above all earlier states while its cluster is down.
  */
 import { types } from "./resource-types.ts";
+import type { StoredResources } from "./stored-resources.ts";
 
 export const serialName = "serial";
 
@@ -12,13 +13,10 @@ export const serialName = "serial";
  * compared: an import only stores the serial at its end, and a destroy that has left other resources can have deleted
  * the serial together with the deletion guard (the resource that a destroy deletes first).
  */
-export function serialIn(
-  resources: readonly { type: string; outputs?: Record<string, unknown> }[],
-): number | undefined {
-  const serial = resources.find(({ type }) => type === types.serial)?.outputs?.serial;
+export function serialIn(resources: StoredResources): number | undefined {
+  const serial = resources.outputsOf(types.serial)?.serial;
   if (typeof serial === "number") return serial;
-  const has = (wanted: string): boolean => resources.some(({ type }) => type === wanted);
-  return has(types.deletionGuard) && !has(types.unfinishedImport) ? 0 : undefined;
+  return resources.has(types.deletionGuard) && !resources.has(types.unfinishedImport) ? 0 : undefined;
 }
 
 /** Returns a serial above the given ones, even if the clock of another machine is ahead. */

@@ -59,6 +59,11 @@ export function isPartOf(urn: string, component: string, type?: string): boolean
   return first === component && rest.length > 0 && (type === undefined || rest.at(-1) === type);
 }
 
+/** Returns whether a resource is a `TalosCluster` or belongs to one. Other components also have VMs and secrets. */
+export function isOfCluster({ urn }: { urn: string }): boolean {
+  return chainOf(urn).includes(types.talosCluster);
+}
+
 /** Returns how a resource refers to its provider. */
 export function providerReference({ urn, id = "" }: { urn: string; id?: string }): string {
   return `${urn}::${id}`;

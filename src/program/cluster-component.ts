@@ -151,8 +151,8 @@ export class Cluster extends pulumi.ComponentResource {
 /** Returns the URN of the component in the state, or an alias without effect. The run reports an unreadable state. */
 async function storedUrn(): Promise<pulumi.URN | pulumi.Alias> {
   const state = await observe(readOwnState);
-  const resources = state.isKnown ? Object.entries(state.value) : [];
-  return resources.find(([, { type }]) => type === types.cluster)?.[0] ?? {};
+  const [stored] = state.isKnown ? state.value.ofType(types.cluster) : [];
+  return stored?.urn ?? {};
 }
 
 /** @throws pulumi.RunError if the current stack cannot have this cluster */

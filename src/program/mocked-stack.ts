@@ -8,6 +8,7 @@ import type { ApiContext } from "../../components/network/api-resources.ts";
 import { hostGroups } from "../config/host-groups.ts";
 import { type SharedConfig, type StackFiles, usesProxmox } from "../config/index.ts";
 import type { Located } from "../model/observed.ts";
+import { StoredResources } from "../model/stored-resources.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { knownValue } from "../operations/hooks/after-up.ts";
 import { OwnVms } from "../operations/nodes/vms/own-vms.ts";
@@ -34,7 +35,7 @@ import { publishedImages } from "./shared/published-images.ts";
 
 export function mockedHosts(config: SharedConfig): { groups: ConnectedGroup[]; apiContext: ApiContext } {
   const api = new ProxmoxApi(config.proxmox, () => Promise.reject(new Error("mocks have no Proxmox VE")));
-  return { groups: groupsOf(config), apiContext: { api, state: {}, deployed: new DeployedStack() } };
+  return { groups: groupsOf(config), apiContext: { api, state: StoredResources.none, deployed: new DeployedStack() } };
 }
 
 export async function mockedCluster(
@@ -50,7 +51,12 @@ export async function mockedCluster(
   const published = (await knownValue(reference.outputs))
     ? await readShared(ofFile, reference)
     : { ...ofFile, defaults: siteDefaults() };
-  const deployed: Located = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [], isLocated: true };
+  const deployed: Located = {
+    ...deployedIn(StoredResources.none),
+    unavailableHosts: new Map(),
+    offlineHosts: [],
+    isLocated: true,
+  };
   const planned = planCluster(stack, files, { published, groups, deployed, guests: [] });
   const expected = expectedSecrets(planned);
   const placeholders = expected.map(({ configKey }) => [configKey, pulumi.secret(placeholderStart + configKey)]);
@@ -74,7 +80,7 @@ export async function mockedCluster(
     ruleLists: undefined,
     deployment: undefined,
     checkComposed: undefined,
-    conditions: new ConditionGuard(stack, {}, mode),
+    conditions: new ConditionGuard(stack, StoredResources.none, mode),
     protection: new Protection(stack, planned.config.protect, options),
     secrets: readSecrets(expected, stack, Object.fromEntries(placeholders)),
   };

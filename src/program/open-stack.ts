@@ -3,9 +3,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type StackFiles, stackFileName } from "../config/load.ts";
 import { describe } from "../config/problems.ts";
+import type { StoredResources } from "../model/stored-resources.ts";
 import { collectResources } from "../operations/guards/deletion-guard.ts";
 import { hookLog, whenRegistered } from "../operations/hooks/hooks.ts";
-import { readOwnState, type State } from "../operations/hooks/read-state.ts";
+import { readOwnState } from "../operations/hooks/read-state.ts";
 import { apiOfRun } from "../operations/hooks/run-api.ts";
 import type { ProxmoxApi } from "../proxmox/api.ts";
 import { VmControl } from "../proxmox/vms/vm-control.ts";
@@ -24,7 +25,7 @@ import { runSteps } from "./run-steps.ts";
 export interface OpenedStack {
   options: ProgramOptions;
   /** The state before this run. */
-  state: State;
+  state: StoredResources;
   proxmox: ProxmoxGroups & { api: ProxmoxApi };
   conditions: ConditionGuard;
   /** The Git checkout of this run, which is stored in the state so that later runs can detect an older checkout. */
@@ -43,7 +44,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
   warnOfSettings(stack, folder);
   const state = await readOwnState();
   await checkFlags(stack, state, options);
-  const resources = collectResources(Object.keys(state));
+  const resources = collectResources(state.urns);
   // Wait for the dependencies of the user's `Cluster` component, because the checks below can need them.
   if (own) await whenRegistered([own.component]);
   const checkout = await guardCheckout(stack, state, options);

@@ -8,8 +8,8 @@ import { isObject } from "../config/is-object.ts";
 import { observe } from "../model/observation.ts";
 import { types } from "../model/resource-types.ts";
 import { revealed } from "../model/secret-marks.ts";
+import type { StoredResources } from "../model/stored-resources.ts";
 import { afterUp, knownValue } from "../operations/hooks/after-up.ts";
-import type { State } from "../operations/hooks/read-state.ts";
 import type { Outputs } from "./options.ts";
 
 type Values = Record<string, unknown>;
@@ -37,8 +37,8 @@ export function registerReleases(releases: SharedConfig["releases"]): void {
  * @param next the outputs of this run, with undefined for absent ones; none of them secret
  * @param stored those of the last successful `up`
  */
-export function registerOutputChanges(state: State, next: Outputs, stored: Values): void {
-  const before = Object.values(state).find(({ type }) => type === types.outputs)?.outputs ?? {};
+export function registerOutputChanges(state: StoredResources, next: Outputs, stored: Values): void {
+  const before = state.outputsOf(types.outputs) ?? {};
   const revisions = Object.fromEntries(
     Object.entries(next).map(([name, value]) => [name, revisionOf(value, stored[name], Number(before[name] ?? 0))]),
   );

@@ -7,13 +7,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { hostGroups } from "../config/host-groups.ts";
 import { type SharedConfig, usesProxmox } from "../config/index.ts";
 import { enforceFindings } from "../model/findings.ts";
+import type { StoredResources } from "../model/stored-resources.ts";
 import { verdictLog } from "../operations/hooks/guard-hooks.ts";
-import type { State } from "../operations/hooks/read-state.ts";
 import { ProxmoxApi } from "../proxmox/api.ts";
 import { checkEndpoints } from "../proxmox/group-access.ts";
 import type { GroupProvider } from "../proxmox/group-providers.ts";
 import { hostOf, nameGroups, type StoredGroup, storedGroups, suffixOf } from "../proxmox/stored-groups.ts";
-import { checkFormerGroup, endpointFindings, type Resource } from "./guards/proxmox/endpoints.ts";
+import { checkFormerGroup, endpointFindings } from "./guards/proxmox/endpoints.ts";
 import { groupProvider } from "./proxmox-provider.ts";
 
 export interface ConnectedGroup extends GroupProvider {
@@ -31,9 +31,8 @@ export interface ProxmoxGroups {
 }
 
 /** @throws pulumi.RunError before the state gets a wrong endpoint */
-export async function connectGroups(shared: SharedConfig, state: State): Promise<ProxmoxGroups> {
-  const resources = Object.entries(state).map(([urn, resource]) => ({ ...resource, urn }));
-  const stored = storedGroups(resources);
+export async function connectGroups(shared: SharedConfig, state: StoredResources): Promise<ProxmoxGroups> {
+  const stored = storedGroups(state);
   const named = usesProxmox(shared) ? nameGroups(hostGroups(shared.proxmox), stored) : [];
   if (!named.some(({ endpoint }) => endpoint) && !stored.some(({ listsHosts }) => listsHosts)) {
     const groups = named.map((group) => ({ hosts: group.hosts, suffix: "", provider: groupProvider(shared, group) }));
@@ -43,9 +42,9 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
   const verdicts = enforceFindings("endpoints", check ? endpointFindings(check, named) : [], pulumi.RunError);
   for (const verdict of verdicts) verdictLog()(verdict);
   const left = stored.filter((old) => !named.some(({ name }) => name === old.name));
-  const former = await Promise.all(left.map((old) => formerGroup(old, shared, resources)));
+  const former = await Promise.all(left.map((old) => formerGroup(old, shared, state)));
   const removed = new Set(
-    resources.flatMap((each) => hostOf(each) ?? []).filter((host) => !shared.proxmox.hosts[host]),
+    [...state].flatMap((each) => hostOf(each) ?? []).filter((host) => !shared.proxmox.hosts[host]),
   );
   const groups = named.map((group) => {
     const before = stored.find(({ name }) => name === group.name);
@@ -62,7 +61,7 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
  * Connects to a group of hosts that has left the stack file, so that its resources can be deleted.
  * @throws pulumi.RunError if the resources of the group cannot be deleted in order
  */
-export async function formerGroup(old: StoredGroup, shared: SharedConfig, resources: Resource[]) {
+export async function formerGroup(old: StoredGroup, shared: SharedConfig, resources: StoredResources) {
   const api = new ProxmoxApi({ insecure: old.insecure }, undefined, [old]);
   enforceFindings("former-endpoints", await checkFormerGroup(old, shared, resources, api), pulumi.RunError);
   return { suffix: suffixOf(old), api };

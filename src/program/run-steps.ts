@@ -16,7 +16,7 @@ import type { Decision } from "../model/decisions.ts";
 import type { Deployed } from "../model/facts.ts";
 import type { Finding } from "../model/findings.ts";
 import type { GuardName } from "../model/guards.ts";
-import type { State } from "../operations/hooks/read-state.ts";
+import type { StoredResources } from "../model/stored-resources.ts";
 import type { ErasureSteps } from "../operations/nodes/erased-disks.ts";
 import type { runningCluster } from "../operations/nodes/running-cluster.ts";
 import type { Cause } from "../operations/observed/platform/types.ts";
@@ -41,7 +41,7 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
   /** Runs once the state is read, and before the stack's guards add their transformations. */
   opened?(options: ProgramOptions): void;
   /** Returns a function that says why the cluster must not be destroyed. */
-  destroyCheck?(state: State, config: ClusterConfig | undefined): () => Promise<string | undefined>;
+  destroyCheck?(state: StoredResources, config: ClusterConfig | undefined): () => Promise<string | undefined>;
   /** Registers again what the feature has stored in the state, so that it survives even if the plan is refused. */
   keep?(stack: string, run: ClusterRun): Promise<void>;
 
@@ -93,7 +93,7 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
   /** Runs after the guards have passed. */
   sharedChecked?(begun: Begun): void;
   /** Returns its outputs, with undefined for absent ones and without secrets. A destroy skips it. */
-  sharedOutputs?(state: State, files: StackFiles): Promise<Outputs>;
+  sharedOutputs?(state: StoredResources, files: StackFiles): Promise<Outputs>;
 }
 
 export function runSteps(): readonly RunSteps[] {

@@ -13,6 +13,7 @@ import type { SharedConfig } from "../config/index.ts";
 import { clusterStacksIn, type StackFiles } from "../config/load.ts";
 import type { PublishedImage } from "../model/facts.ts";
 import { types } from "../model/resource-types.ts";
+import { StoredResources } from "../model/stored-resources.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { engineCommand } from "../operations/hooks/engine-command.ts";
 import { fullStackName } from "../operations/hooks/read-state.ts";
@@ -56,7 +57,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
   const begun = await inTurn((feature) => feature.begin?.(stack, files, options));
   const opened = await openStack(stack, files, options);
   const { state, proxmox } = opened;
-  const storedOutputs = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
+  const storedOutputs = state.outputsOf(types.stack) ?? {};
   const destroyProblem = async () =>
     (await problemOfUsers(files.clusters, proxmox)) ?? foreignUsersProblem(files.shared, { api: proxmox.api, state });
   const guard = await guardStack(opened, {
@@ -93,7 +94,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const { preflight } = guard.apiContext.deployed;
     if (preflight) preflight.thenRequire(recordDeployment);
     else await recordDeployment();
-    const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
+    const stored = { urns: state.urns, builds: scriptsIn(state) };
     const project = { ...stored, folder, destroying, usedFiles: usedFiles ?? [], isImport };
     const outputs = await shared(config, proxmox, project, guard.apiContext);
 
@@ -117,7 +118,11 @@ export async function shared(
   config: SharedConfig,
   connected?: ProxmoxGroups,
   project?: Omit<DeployedImages, "installers"> & { folder: string; usedFiles: readonly string[]; isImport?: boolean },
-  context: ApiContext = { api: new ProxmoxApi(config.proxmox), state: {}, deployed: new DeployedStack() },
+  context: ApiContext = {
+    api: new ProxmoxApi(config.proxmox),
+    state: StoredResources.none,
+    deployed: new DeployedStack(),
+  },
 ): Promise<Outputs> {
   const { groups, former } = connected ?? (await connectGroups(config, context.state));
   const opts = { provider: groups[0]?.provider };

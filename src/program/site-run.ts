@@ -97,7 +97,7 @@ function readAndRun(
 }
 
 async function isWholeDestroy(): Promise<boolean> {
-  return destroysAll(engineCommand(), Object.keys(await readOwnState()));
+  return destroysAll(engineCommand(), (await readOwnState()).urns);
 }
 
 /** Returns the options of the run. They come from the command `orrery` if that has started the engine. */

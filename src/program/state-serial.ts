@@ -1,10 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../model/resource-types.ts";
 import { nextSerial, serialIn, serialName } from "../model/serial.ts";
+import type { StoredResources } from "../model/stored-resources.ts";
 import type { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { afterUp } from "../operations/hooks/after-up.ts";
 import { resourceHook, sendReport, whenSettled } from "../operations/hooks/hooks.ts";
-import { readState, type State } from "../operations/hooks/read-state.ts";
+import { readState } from "../operations/hooks/read-state.ts";
 import { whenOutputsRegistered } from "../operations/sdk-patches/stored-outputs.ts";
 
 /**
@@ -19,7 +20,7 @@ export class StateSerial extends pulumi.ComponentResource {
   value: number | undefined;
   private isSet = false;
 
-  constructor(state: State, deployed: DeployedStack) {
+  constructor(state: StoredResources, deployed: DeployedStack) {
     const reason = (): string => "the serial of the state cannot be replaced";
     const beforeCreate = [deployed.refuseReplacement("record-replacement", "keep-serial", reason)];
     // Refuse the deletion unless the whole stack is destroyed. With `--continue-on-error`, Pulumi would otherwise
@@ -29,7 +30,7 @@ export class StateSerial extends pulumi.ComponentResource {
         throw new Error("the serial is only deleted with the whole stack");
     });
     super(types.serial, serialName, {}, { hooks: { beforeCreate, beforeDelete: [mayDelete] } });
-    this.value = serialIn(Object.values(state));
+    this.value = serialIn(state);
     if (!this.value) sendReport({ kind: "outdated-records" });
     if (pulumi.runtime.isDryRun()) {
       this.isSet = true;
@@ -53,7 +54,7 @@ export class StateSerial extends pulumi.ComponentResource {
    * refreshes this resource or skips its creation, and with PULUMI_SKIP_CHECKPOINTS only does so at the end of the run.
    */
   async stored(): Promise<number> {
-    return serialIn(Object.values(await readState(pulumi.getStack()))) ?? 0;
+    return serialIn(await readState(pulumi.getStack())) ?? 0;
   }
 
   /** Does nothing, because the SDK would otherwise register empty outputs after the constructor. */

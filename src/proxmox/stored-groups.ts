@@ -45,7 +45,8 @@ export function hostOf({ type, outputs }: Resource): string | undefined {
 }
 
 /** Returns the groups of the Proxmox providers in a state, except for providers that the user has created. */
-export function storedGroups(resources: readonly Resource[]): StoredGroup[] {
+export function storedGroups(state: Iterable<Resource>): StoredGroup[] {
+  const resources = [...state];
   const providers = resources.filter(({ type }) => type === types.proxmoxProvider);
   const groups = providers.flatMap(({ urn, outputs: { ssh, endpoint, insecure } = {} }): StoredGroup[] => {
     const { nodes = [] }: Partial<ReturnType<typeof hostList>> =

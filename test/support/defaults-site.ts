@@ -5,6 +5,7 @@ import { stringify } from "yaml";
 import { readStackFiles } from "../../src/config/load.ts";
 import { defaultsOf } from "../../src/model/defaults/defaults.ts";
 import type { Deployed } from "../../src/model/facts.ts";
+import { StoredResources } from "../../src/model/stored-resources.ts";
 import { defaultsOutput } from "../../src/program/charts/kept-defaults.ts";
 import { type Existing, planCluster } from "../../src/program/plan/plan.ts";
 import { deployedIn } from "../../src/program/read/deployed.ts";
@@ -40,7 +41,7 @@ export function defaultsSite() {
         ...defaultsOutput(defaultsOf(facts)),
       };
       site.deployed.set(stack, {
-        ...deployedIn({}),
+        ...deployedIn(StoredResources.none),
         release: { ...facts.release, name: "stable" },
         outputs: () => outputs,
       });

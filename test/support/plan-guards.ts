@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { archivePath, packChart } from "../../src/addons/charts/archive.ts";
+import { StoredResources } from "../../src/model/stored-resources.ts";
 import { OwnVms } from "../../src/operations/nodes/vms/own-vms.ts";
 import { DeploymentRecord } from "../../src/program/cluster/deployment-record.ts";
 import { checkPlan } from "../../src/program/guards/cluster-guards.ts";
@@ -20,7 +21,7 @@ import { apiWith } from "./guards.ts";
 export async function checkUp(
   plan,
   deployed,
-  { api = {}, state = {}, hasCharts = true, run = {}, ...context } = {},
+  { api = {}, state = StoredResources.none, hasCharts = true, run = {}, ...context } = {},
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "orrery-guards-"));
   for (const { chart } of hasCharts ? plan.addons : [])
@@ -38,7 +39,7 @@ export async function checkUp(
       groups: [],
       apiContext: { api: apiWith(api), state },
       deployment: new DeploymentRecord("x", state, false),
-      conditions: new ConditionGuard("x", {}, { kind: "up" }),
+      conditions: new ConditionGuard("x", StoredResources.none, { kind: "up" }),
       // Helm is not installed for the short tests.
       caller: { chartChecks: chartChecksWith([]) },
       ...run,

@@ -13,8 +13,8 @@ import { routersOf, vyosTool } from "../../src/lab/vyos/tool.ts";
 import { emptyWorld } from "../../src/lab/world/store.ts";
 import { World } from "../../src/lab/world/world.ts";
 import { types } from "../../src/model/resource-types.ts";
+import { StoredResources } from "../../src/model/stored-resources.ts";
 import { urnOf } from "../../src/model/urn.ts";
-import type { State } from "../../src/operations/hooks/read-state.ts";
 
 const access = { host: "10.0.0.1", port: 22, user: "vyos", hostKey: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk" };
 const connection = { ...access, privateKey: "key" };
@@ -45,8 +45,8 @@ function inputsOf(stdin: string) {
   return { connection, create: applyCommand, delete: removeCommand, stdin, addPreviousOutputInEnv: false };
 }
 
-export function routerState(script: string): State {
-  return { [urn]: { type: types.remoteCommand, outputs: inputsOf(script) } };
+export function routerState(script: string): StoredResources {
+  return StoredResources.of([{ urn, type: types.remoteCommand, outputs: inputsOf(script) }]);
 }
 
 /** Gives each test of a suite a new router, which the lab's `ssh` and its provider reach. */

@@ -4,6 +4,7 @@ import { PlatformAddons } from "../../components/platform-addons.ts";
 import { TalosCluster } from "../../components/talos-cluster.ts";
 import { WiredPlan } from "../../components/wiring.ts";
 import { routerUplink } from "../../src/features/router/resources/uplink.ts";
+import { StoredResources } from "../../src/model/stored-resources.ts";
 import { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
 import { deployedIn } from "../../src/program/read/deployed.ts";
 import { ProxmoxApi } from "../../src/proxmox/api.ts";
@@ -14,14 +15,15 @@ function withPlan(args) {
 }
 
 export function wiredNetwork(name, args) {
-  const proxmox = { api: new ProxmoxApi({ insecure: false }, {}), state: {}, deployed: new DeployedStack() };
+  const api = new ProxmoxApi({ insecure: false }, {});
+  const proxmox = { api, state: StoredResources.none, deployed: new DeployedStack() };
   const all = { hostAddresses: [], proxmox, ...args };
   const uplink = routerUplink({ ...all, zone: all.shared.sdn?.zone, state: all.proxmox.state });
   return new Network(name, withPlan({ ...all, uplink }));
 }
 
 /** Without `deployed`, the cluster is new. */
-export function wiredCluster(name, { deployed = deployedIn({}), ...args }) {
+export function wiredCluster(name, { deployed = deployedIn(StoredResources.none), ...args }) {
   const empty = { requirements: [], secretKeys: {}, metalInstallers: {}, vmInstallers: {}, network: [] };
   const run = { systems: { nodes: new Map() }, deployedStack: new DeployedStack(), beforeChanges: async () => {} };
   return new TalosCluster(name, withPlan({ ...empty, ...run, deployed, ...args }));

@@ -90,6 +90,30 @@ describe("imports", () => {
     assert.deepEqual(filesWith(files, starts), [join("src", "operations", "clients", "live-cluster.ts")]);
   });
 
+  it("of resourcesOf are only in code that needs Pulumi's own format: other commands read `storedIn`", () => {
+    const editors = [
+      "src/cli/{state,state-repair}/**",
+      "src/cli/backend/any-salt.ts",
+      "src/cli/run/{git-managed,refresh}.ts",
+      "src/features/backups/cli/{recover/**,recovery-file/versions.ts}",
+      "src/features/hosts/cli/forget-hosts.ts",
+      "src/features/import/cli/**",
+      "src/features/rotation/cli/stored-rotation.ts",
+    ];
+    // A resource that is about to be deleted still exists, and has its secrets.
+    const readersOfDeletions = [
+      "src/cli/run/{destroy,images/unreadable-images,images/unused-images}.ts",
+      "src/cli/secrets/store.ts",
+      "src/cli/support/bundle.ts",
+    ];
+    const files = globSync("{components,src}/**/*.ts", { cwd: root });
+    const importers = filesWith(files, /\bresourcesOf\b[^;]*\} from "[^"]*\/format\.ts"/);
+    assert.notEqual(importers.length, 0);
+    const allowed = globSync([...editors, ...readersOfDeletions], { cwd: root });
+    const wrong = importers.filter((file) => !allowed.includes(file));
+    assert.deepEqual(wrong, []);
+  });
+
   it("do not load the Pulumi SDK until an engine starts, so that unchanged stacks are skipped immediately", () => {
     const code = `
       await import("./src/cli/run/run.ts");

@@ -5,7 +5,7 @@ import { types } from "../../../src/model/resource-types.ts";
 import { distinct, providerRules, type Rule } from "../../../src/proxmox/firewall/rules.ts";
 import { nodeRule } from "../../../src/proxmox/firewall/vm-filter.ts";
 import { type Client, clientOf } from "../../../src/proxmox/group-access.ts";
-import { type ApiContext, outputsOf } from "../api-resources.ts";
+import type { ApiContext } from "../api-resources.ts";
 import { groupResourceName, type SecurityGroup } from "../firewall.ts";
 import type { RuleList } from "./changes.ts";
 import type { ListRecord } from "./ownership.ts";
@@ -47,12 +47,12 @@ export function settingsResourceName(list: string): string {
 export function knownLists(context: ApiContext, { cluster, group, endpoints, vms }: ClusterFirewall) {
   const records: Record<string, ListRecord> = Object.assign(
     {},
-    outputsOf(context, types.network, cluster)?.firewallRules,
-    outputsOf(context, types.deletionGuard, "deletion-guard")?.firewallRules,
+    context.state.outputsOf(types.network, cluster)?.firewallRules,
+    context.state.outputsOf(types.deletionGuard, "deletion-guard")?.firewallRules,
   );
   const inState = (type: string, name: string) => {
-    const outputs = outputsOf(context, type, name);
-    const settings = settingsIn<ListSettings>(outputsOf(context, types.localCommand, settingsResourceName(name)));
+    const outputs = context.state.outputsOf(type, name);
+    const settings = settingsIn<ListSettings>(context.state.outputsOf(types.localCommand, settingsResourceName(name)));
     return { stored: outputs && providerRules(outputs), record: records[name], handedOver: settings?.rules };
   };
   const lists = new Map<string, PlannedList>();

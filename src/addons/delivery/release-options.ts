@@ -56,7 +56,7 @@ export function releaseOptions(
       isEmpty(values) &&
       !isUpgraded &&
       !revision &&
-      deployed.resources?.().some((each) => each.name === resource && !isEmpty(each.outputs.values));
+      [...deployed.resources].some((each) => each.name === resource && !isEmpty(each.outputs.values));
     const problem = isStale
       ? `still has removed values; ${applyChartAgain({ name, delivery })}`
       : fault && `${fault}, so it is deployed again`;

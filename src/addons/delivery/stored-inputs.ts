@@ -16,7 +16,7 @@ export const inputsField = "__inputs";
 
 /** Returns the inputs by the name of the resource. They can contain secrets. */
 export function storedInputs({ resources }: Pick<Deployed, "resources">): Map<string, Values> {
-  const own = (resources?.() ?? []).filter(({ type }) => isOfFamily(type, "kubernetes"));
+  const own = [...resources].filter(({ type }) => isOfFamily(type, "kubernetes"));
   return new Map(own.map(({ name, outputs }) => [name, (outputs[inputsField] ?? outputs) as Values]));
 }
 

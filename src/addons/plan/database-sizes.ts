@@ -9,8 +9,8 @@ import type { AddonPlan } from "../addon.ts";
 import { quantityOf } from "../requests.ts";
 
 /** Returns the databases of add-ons that would become smaller than they are in the state. */
-export function shrunkDatabases({ resources = () => [] }: Deployed, addons: readonly AddonPlan[]): Problem[] {
-  const deployed = sizesOf(resources().map(({ outputs }) => outputs));
+export function shrunkDatabases({ resources }: Deployed, addons: readonly AddonPlan[]): Problem[] {
+  const deployed = sizesOf(resources.objects());
   return addons.flatMap(({ name, objectsBefore, objects }) =>
     [...sizesOf([...objectsBefore, ...objects])].flatMap(([database, size]) => {
       const before = deployed.get(database) ?? size;

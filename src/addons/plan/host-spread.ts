@@ -148,9 +148,10 @@ function spreadDatabase(object: KubernetesObject, context: Context): KubernetesO
   if (!isDatabase(object)) return object;
   const { facts, deployed } = context;
   const { name, namespace } = object.metadata;
-  const stored = (deployed?.resources?.() ?? [])
-    .map(({ outputs }) => outputs as Partial<KubernetesObject>)
-    .find((each) => isDatabase(each) && each.metadata?.name === name && each.metadata.namespace === namespace);
+  const objects: Partial<KubernetesObject>[] = deployed?.resources.objects() ?? [];
+  const stored = objects.find(
+    (each) => isDatabase(each) && each.metadata?.name === name && each.metadata.namespace === namespace,
+  );
   const had = stored && valueAt(stored, ["spec", "affinity", "additionalPodAntiAffinity"]) !== undefined;
   if (usesZones(had, context)) {
     const additionalPodAntiAffinity = apartByZone({ "cnpg.io/cluster": name, "cnpg.io/podRole": "instance" });

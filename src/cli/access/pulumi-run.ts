@@ -15,7 +15,7 @@ import type { Engine, EngineStack } from "../engine/engine.ts";
 import { usableFiles } from "../project/usable-files.ts";
 import { findUnreadableImages } from "../run/images/unreadable-images.ts";
 import { offlineUrns } from "../run/refresh.ts";
-import { resourcesOf } from "../state/format.ts";
+import { storedIn } from "../state/format.ts";
 import { requireReadableHosts } from "../state-repair/endpoints.ts";
 import type { Operation } from "./pulumi-operation.ts";
 
@@ -42,7 +42,7 @@ export async function prepareOperation(
   const files = usableFiles(engine.folders);
   if (name !== sharedStack && !files.stacks.includes(name)) return { args: [] };
   const stack = await engine.open(name);
-  if (!stack || resourcesOf(stack.opened).length === 0) return { args: [] };
+  if (!stack || storedIn(stack.opened).isEmpty) return { args: [] };
   // Check this before the refresh, because the program would only see the state's timestamp from that refresh.
   if (operation.verb === "up") await requireLatestState(stack);
   if (!operation.refreshes || operation.selects === "target" || !files.shared) return { args: [] };

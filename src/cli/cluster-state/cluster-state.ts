@@ -14,11 +14,12 @@ import type { Api } from "../../operations/certificates/rotation-record.ts";
 import { validCredentials } from "../../operations/certificates/valid-credentials.ts";
 import { LiveCluster } from "../../operations/clients/live-cluster.ts";
 import { locatedCluster } from "../../operations/observed/addresses.ts";
-import { clusterResources, type StoredCluster, storedCluster } from "../../operations/observed/stored-state.ts";
+import { type StoredCluster, storedCluster } from "../../operations/observed/stored-state.ts";
 import { storedGroups } from "../../proxmox/stored-groups.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import { deployedOf } from "../state/deployed.ts";
-import { type Bag, type ExportedState, outputsIn, resourcesOf } from "../state/format.ts";
+import { type Bag, type ExportedState, outputsIn } from "../state/format.ts";
+import { talosSecretsIn } from "../state/key-edits.ts";
 import { clusterFiles, writeClusterFiles } from "./cluster-files.ts";
 import { settingsIn } from "./program-clusters.ts";
 
@@ -51,7 +52,7 @@ export class ClusterState {
   /** Whether the state has nodes, even if no `up` has succeeded. During most of an import, it only has some of them. */
   get isDeployed(): boolean {
     const { hasOutputs = false, nodes = [] } = this.stored ?? {};
-    const isImporting = resourcesOf(this.state).some(({ type }) => type === types.unfinishedImport);
+    const isImporting = this.deployed.resources.has(types.unfinishedImport);
     return hasOutputs || (nodes.length > 0 && !isImporting);
   }
 
@@ -90,8 +91,8 @@ export class ClusterState {
 
   /** The Proxmox VE endpoints that the providers in the state use. */
   get proxmox(): ProxmoxServer {
-    const resources = resourcesOf(this.state);
-    const { endpoint, insecure } = resources.findLast(({ type }) => type === types.proxmoxProvider)?.inputs ?? {};
+    const { resources } = this.deployed;
+    const { endpoint, insecure } = resources.ofType(types.proxmoxProvider).at(-1)?.inputs ?? {};
     const hosts = storedGroups(resources).flatMap((group) =>
       group.listsHosts ? group.hosts.map((host) => [host, group]) : [],
     );
@@ -107,7 +108,7 @@ export class ClusterState {
    * outputs.
    */
   private get firstTalosconfig(): string | undefined {
-    const client = clusterResources(this.deployed, types.secrets).at(-1)?.outputs.clientConfiguration;
+    const client = talosSecretsIn(this.deployed.resources)?.clientConfiguration;
     if (!client || !this.stored) return undefined;
     const { caCertificate: ca, clientCertificate: crt, clientKey: key } = client as Bag;
     const { name: context, nodes } = this.stored;
@@ -132,7 +133,7 @@ export class ClusterState {
 
   private valid(config: unknown, api: Api): string | undefined {
     if (typeof config !== "string") return undefined;
-    return validCredentials(config, api, clusterResources(this.deployed, types.secrets).at(-1)?.outputs);
+    return validCredentials(config, api, talosSecretsIn(this.deployed.resources));
   }
 
   /** Writes the credentials to `.orrery`, because another machine can have deployed the cluster. */

@@ -7,6 +7,7 @@ import { isObject } from "../../config/is-object.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
 import { canContainSecret } from "../../config/secret-names.ts";
 import { revealed } from "../../model/secret-marks.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
 import { isSecretSetting } from "../../operations/configuration/secret-settings.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { Folders } from "../project/folders.ts";
@@ -52,10 +53,11 @@ export async function secretsInConfig(stack: EngineStack): Promise<string[]> {
 /**
  * Returns the keys of a cluster, and the credentials in its deployed configurations, which can differ from those in
  * the stack file.
- * @param resources with secrets in plain text
+ * @param resources with secrets in plain text, including those that are about to be deleted
  */
 export function secretsInState(resources: DeploymentResource[]): string[] {
-  const keys = leavesOf(machineSecretsIn(resources)).flatMap(({ leaf }) => (typeof leaf === "string" ? leaf : []));
+  const machineSecrets = machineSecretsIn(StoredResources.of(resources));
+  const keys = leavesOf(machineSecrets).flatMap(({ leaf }) => (typeof leaf === "string" ? leaf : []));
   const encrypted = (value: unknown, key = ""): string[] => {
     if (isDecryptedSecret(value)) return secretsIn({ [key]: revealed(value) });
     if (typeof value !== "object" || value === null) return [];

@@ -9,15 +9,15 @@ import type { Problem } from "../../config/problems.ts";
 import { types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { type ExportedState, recordedOutputs, resourcesOf } from "../state/format.ts";
+import { type ExportedState, recordedOutputs, storedIn } from "../state/format.ts";
 
 /** Returns whether a state is that of a `Cluster`. */
 export function hasClusterComponent(state: ExportedState): boolean {
-  return recordedOutputs(state) !== undefined || resourcesOf(state).some(({ type }) => type === types.cluster);
+  return recordedOutputs(state) !== undefined || storedIn(state).has(types.cluster);
 }
 
 function argumentsIn(state: ExportedState): unknown {
-  return resourcesOf(state).find(({ type }) => type === types.cluster)?.outputs?.arguments;
+  return storedIn(state).outputsOf(types.cluster)?.arguments;
 }
 
 /**

@@ -3,6 +3,7 @@ import { machineRequirements } from "../../addons/plan/addon-plan.ts";
 import { describe } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
 import { shortName } from "../../model/node-names.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
 import { parseDocuments } from "../../talos/config/configuration-diff.ts";
 import { printedConfiguration } from "../../talos/config/printed-configuration.ts";
 import { readTokenIssuer } from "../cluster-state/cluster-files.ts";
@@ -35,7 +36,13 @@ last saw from this machine.`,
       throw new UsageError(`cluster ${stack} has no node "${name}"; use ${either(nodes.map((each) => each.name))}`);
     }
     const tokenIssuer = readTokenIssuer(foldersOf(projectFolder(options), options.lab), stack);
-    const deployed = { nodes: new Map(), clusterNames: [], hasSecrets: false, urns: [] };
+    const deployed = {
+      nodes: new Map(),
+      clusterNames: [],
+      hasSecrets: false,
+      urns: [],
+      resources: StoredResources.none,
+    };
     const context = {
       ...plan,
       facts: { ...plan.facts, tokenIssuer },

@@ -6,7 +6,7 @@ import { reasonsIn } from "../../model/guards.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { type CheckoutComparison, compareCheckout } from "../../program/guards/checkout/older-checkout.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { resourcesOf } from "../state/format.ts";
+import { storedIn } from "../state/format.ts";
 import { RefusedError } from "./condition-reader.ts";
 
 type OpenedStack = Pick<EngineStack, "name" | "engine" | "opened">;
@@ -16,7 +16,7 @@ export async function compareWithState(
   { name, engine, opened }: OpenedStack,
   isRecovery = false,
 ): Promise<CheckoutComparison | undefined> {
-  const stored = storedCheckout(resourcesOf(opened));
+  const stored = storedCheckout(storedIn(opened));
   return stored && compareCheckout(name, engine.folders.project, stored, { isRecovery, git: engine.settings.git });
 }
 

@@ -17,7 +17,6 @@ import { VmControl } from "../../proxmox/vms/vm-control.ts";
 import { gapIn, type Inventory, unavailableHosts } from "../../proxmox/vms/vm-inventory.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
-import { resourcesOf } from "../state/format.ts";
 import { stackRecords } from "./stack-records.ts";
 
 /** A command was refused, for example because of a cluster's conditions, before it changed anything. */
@@ -63,8 +62,7 @@ export class ConditionReader {
     });
     const files = join(this.engine.folders.root, stack.name);
     const [restore] = stackRecords().flatMap((each) => each.unfinishedRestore?.(files) ?? []);
-    const records = { resources: resourcesOf(stack.opened), deployed, restore };
-    return conditionsOf(stack.name, records);
+    return conditionsOf(stack.name, { resources: deployed.resources, deployed, restore });
   }
 
   /** Returns a warning if VMs have started without `power-on`; undefined if none has, or without Proxmox VE. */

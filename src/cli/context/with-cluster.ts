@@ -29,7 +29,6 @@ import { type DownstreamName, findAnyDownstream, fullName } from "../project/dow
 import { projectFolder } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
 import { filesWith, ignoredWarnings } from "../project/own-files.ts";
-import { resourcesOf } from "../state/format.ts";
 import { authorityIn, machineSecretsIn } from "../state/key-edits.ts";
 import { contextOfFeatures } from "./feature-context.ts";
 import { requireLastDeployed } from "./last-deployment.ts";
@@ -159,8 +158,8 @@ async function withStack<T>(
         storeOf(folders, name),
       ),
       hasJob: addons.some((addon) => addon.name === backupAddon),
-      identity: async () => identityIn(machineSecretsIn(resourcesOf(clusterState.state)), `the state of stack ${name}`),
-      authority: async (api) => authorityIn(resourcesOf(clusterState.state), api),
+      identity: async () => identityIn(machineSecretsIn(clusterState.deployed.resources), `the state of stack ${name}`),
+      authority: async (api) => authorityIn(clusterState.deployed.resources, api),
       kubeconfig: () => clusterState.kubeconfig(),
       log,
     });

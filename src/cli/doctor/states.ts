@@ -10,6 +10,7 @@ import type { ProjectRequest } from "../command-line/arguments.ts";
 import { withSite } from "../context/with-site.ts";
 import type { Engine } from "../engine/engine.ts";
 import { mapStacks } from "../engine/map-stacks.ts";
+import { storedIn } from "../state/format.ts";
 import type { DeployedReader } from "./doctor.ts";
 import { type CheckResult, type Diagnosis, error, resultOf, warning } from "./findings.ts";
 
@@ -41,7 +42,7 @@ async function checkState(engine: Engine, stack: string): Promise<Diagnosis[]> {
   try {
     const state = await engine.readState(stack);
     const { kubeconfig } = clusterFiles(folders, stack);
-    if (state?.deployment?.resources?.length || settings.lab || !existsSync(kubeconfig)) return [];
+    if (!storedIn(state ?? {}).isEmpty || settings.lab || !existsSync(kubeconfig)) return [];
     const searched = describeBackend(await askedBackend(folders.project));
     return [
       warning(

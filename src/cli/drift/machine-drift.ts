@@ -2,13 +2,13 @@ import { orrery, stackFileCommand } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
-import { nameOf } from "../../model/urn.ts";
 import { type ManualChange, manualChanges } from "../../operations/configuration/manual-changes.ts";
 import { versionsIn } from "../../operations/observed/configured-versions.ts";
 import { storedSystem } from "../../operations/observed/running-differences.ts";
 import { reapplyHint } from "../../operations/pending-settings/machine-configuration.ts";
 import { deployedOf } from "../state/deployed.ts";
-import { type ExportedState, resourcesOf } from "../state/format.ts";
+import type { ExportedState } from "../state/format.ts";
+import { storedIn } from "../state/format.ts";
 
 /**
  * Returns the differences between the systems and machine configurations in a state and those that the nodes run.
@@ -23,10 +23,10 @@ export function machineDrift(
   stopped: string[] = [],
 ): Promise<ManualChange[]> {
   const deployed = deployedOf(revealed(state));
-  const nodes = resourcesOf(state)
-    .filter((each) => each.type === types.configurationApply && !each.delete && !stopped.includes(nameOf(each.urn)))
-    .map(({ urn, inputs = {} }) => {
-      const name = nameOf(urn);
+  const nodes = storedIn(state)
+    .ofType(types.configurationApply)
+    .filter(({ name }) => !stopped.includes(name))
+    .map(({ name, inputs = {} }) => {
       const configuration = String(revealed(inputs.machineConfigurationInputWo ?? ""));
       const stored = storedSystem(deployed, name);
       // An imported node can keep another installer than that of its release.

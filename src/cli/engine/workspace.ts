@@ -8,7 +8,8 @@ import { runCli } from "../backend/cli.ts";
 import { cliOverrides } from "../backend/cli-settings.ts";
 import { StateFolder } from "../backend/state-folder.ts";
 import { currentPassphrase } from "../backend/state-key.ts";
-import { type Bag, type ExportedState, resourcesOf } from "../state/format.ts";
+import type { Bag, ExportedState } from "../state/format.ts";
+import { storedIn } from "../state/format.ts";
 import { decryptWithPassphrase } from "../state/passphrase.ts";
 import { hasSecret } from "../state/secrets.ts";
 
@@ -90,5 +91,5 @@ export async function readOutputs(
 }
 
 function stackOutputsIn(state: ExportedState | undefined): Bag | undefined {
-  return state && resourcesOf(state).find(({ type }) => type === types.stack)?.outputs;
+  return state && storedIn(state).outputsOf(types.stack);
 }

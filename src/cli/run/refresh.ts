@@ -8,7 +8,7 @@ import { urnsOfNodes } from "../../model/offline.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { fullTypeOf, isPartOf } from "../../model/urn.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { resourcesOf, withResources } from "../state/format.ts";
+import { resourcesOf, storedIn, withResources } from "../state/format.ts";
 import { urnsInOfflineGroups } from "../state-repair/endpoints.ts";
 import { withoutLostDisks } from "../state-repair/vm-disks.ts";
 import type { StackRun } from "./stack-run.ts";
@@ -111,7 +111,7 @@ export function offlineUrns(stack: EngineStack, proxmox: SharedConfig["proxmox"]
 
 /** Returns false if Kubernetes is down. */
 async function refreshAll(run: StackRun, stack: EngineStack): Promise<boolean> {
-  if (!stack.opened.deployment?.resources?.length) return true;
+  if (storedIn(stack.opened).isEmpty) return true;
   try {
     await refreshResources(run, stack, [], "refreshing");
     return true;

@@ -11,7 +11,7 @@ import { pendingLines } from "../confirmations/before-replace.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { projectFolder } from "../project/folders.ts";
-import { resourcesOf } from "../state/format.ts";
+import { storedIn } from "../state/format.ts";
 import { requireSameGroups } from "../state-repair/endpoints.ts";
 import type { RunOutcome } from "../summary/outcome.ts";
 import { clearLastUp } from "./last-up.ts";
@@ -104,13 +104,13 @@ async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: 
   if (!machine) return;
   await clearLastUp(run, stack);
   await stack.refresh([machine], run.begin(`searching for the VM of ${node}`));
-  const resources = resourcesOf(await stack.state.read());
-  const vm = resources.find(({ urn }) => urn === machine);
+  const resources = storedIn(await stack.state.read());
+  const vm = resources.get(machine);
   if (!vm) return;
   // A run with a target still creates the Kubernetes provider, and fails without the kubeconfig that it depends on.
   // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`isImplicitlyTargetedResource`).
-  if (!resources.some(({ urn }) => fullTypeOf(urn) === types.kubeconfig)) {
-    const { vmId, nodeName } = vm.outputs ?? {};
+  if (!resources.has(types.kubeconfig)) {
+    const { vmId, nodeName } = vm.outputs;
     throw new Error(
       `cannot replace ${node} yet, because no \`up\` of cluster ${facts.name} has reached Kubernetes; run \`${orrery(`up ${run.stack}`)}\`, and follow its hints. ` +
         `If the node is broken and its disks hold no data, run \`${qm()} stop ${vmId}\` and \`${qm()} destroy ${vmId}\` on ${nodeName}, ` +

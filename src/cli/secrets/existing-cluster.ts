@@ -14,7 +14,6 @@ import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { probePort } from "../doctor/addresses.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { proxmoxOf, variablesOf } from "../engine/proxmox.ts";
-import { resourcesOf } from "../state/format.ts";
 
 /** The cluster exists, but is not in the state. The message is the evidence that it exists. */
 export class UnstoredCluster extends Error {}
@@ -27,10 +26,9 @@ export async function existingKubeconfig(
   stack: EngineStack,
   { facts, shared }: ClusterPlan,
 ): Promise<string | undefined> {
-  const { engine, name, deployed, opened } = stack;
-  const resources = resourcesOf(opened);
-  const clusterState = resources.length > 0 ? await ClusterState.read(stack) : undefined;
-  const isImporting = resources.some(({ type }) => type === types.unfinishedImport);
+  const { engine, name, deployed } = stack;
+  const clusterState = deployed.resources.isEmpty ? undefined : await ClusterState.read(stack);
+  const isImporting = deployed.resources.has(types.unfinishedImport);
   if (clusterState?.outputs.kubeconfig || deployed.isBootstrapped || isImporting) {
     const kubeconfig = await clusterState?.kubeconfig();
     if (!kubeconfig) throw new Error("the state has no kubeconfig, and no control plane has issued one");

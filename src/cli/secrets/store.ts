@@ -12,7 +12,7 @@ import { createLocalStack } from "../backend/local-backend.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { configKeys } from "../engine/work-copy.ts";
-import { resourcesOf } from "../state/format.ts";
+import { resourcesOf, storedIn } from "../state/format.ts";
 import { existingKubeconfig } from "./existing-cluster.ts";
 
 /** The secret keys of a stack, and the places where their values can be in use. */
@@ -67,7 +67,7 @@ export function storeOf(engine: Engine, stack: string, plan?: ClusterPlan): Secr
       await config(["set", "--secret", key], value);
       return true;
     },
-    isDeployed: async () => resourcesOf((await open()).opened).length > 0 || (await kubeconfig()) !== undefined,
+    isDeployed: async () => !storedIn((await open()).opened).isEmpty || (await kubeconfig()) !== undefined,
     async hasSecret(secret) {
       const found = await open();
       const pending = (found.opened.deployment?.pending_operations ?? []).map(({ resource }) => resource);

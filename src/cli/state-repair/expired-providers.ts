@@ -3,7 +3,7 @@ import { revealed } from "../../model/secret-marks.ts";
 import { fullTypeOf } from "../../model/urn.ts";
 import { credentialsIn } from "../../operations/certificates/certificates.ts";
 import { isExpired, validCredentials } from "../../operations/certificates/valid-credentials.ts";
-import { type Bag, type ExportedState, resourcesOf, withResources } from "../state/format.ts";
+import { type Bag, type ExportedState, resourcesOf, storedIn, withResources } from "../state/format.ts";
 import { authorityIn, machineSecretsIn, withClient } from "../state/key-edits.ts";
 import type { StackState } from "../state/stack-state.ts";
 
@@ -19,8 +19,9 @@ export async function withValidProviders(
   stored: StackState,
 ): Promise<ExportedState> {
   if (!urns.some((urn) => isOfFamily(fullTypeOf(urn), "kubernetes"))) return state;
-  const decrypted = resourcesOf(await stored.read({ showSecrets: true }));
-  const machineSecrets = machineSecretsIn<Bag>(decrypted);
+  const plain = await stored.read({ showSecrets: true });
+  const [decrypted, current] = [resourcesOf(plain), storedIn(plain)];
+  const machineSecrets = machineSecretsIn<Bag>(current);
   if (!machineSecrets.certs) return state;
   // A user's own provider can have a certificate with fewer rights, and must not get that of an administrator.
   const adminCertificates = decrypted
@@ -33,7 +34,7 @@ export async function withValidProviders(
     if (!provider || !isExpired(kubeconfig)) return resource;
     if (!adminCertificates.includes(credentialsIn(String(kubeconfig)).crt)) return resource;
     const valid = validCredentials(String(kubeconfig), "kubernetes", { machineSecrets });
-    return withClient(provider, authorityIn(decrypted, "kubernetes").crt, credentialsIn(valid));
+    return withClient(provider, authorityIn(current, "kubernetes").crt, credentialsIn(valid));
   });
   return withResources(state, resources);
 }

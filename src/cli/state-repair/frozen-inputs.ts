@@ -16,7 +16,7 @@ const empty = {
   machineConfigurationInputWo: "",
 };
 
-export function lacksWriteOnlyInputs({ type, inputs }: DeploymentResource): boolean {
+export function lacksWriteOnlyInputs({ type, inputs }: Pick<DeploymentResource, "type" | "inputs">): boolean {
   return type === types.configurationApply && !(inputs?.clientConfigurationWo ?? inputs?.clientConfiguration);
 }
 

@@ -1,5 +1,6 @@
 /** The format of `pulumi stack export`, and pure functions that read and change it. */
 import { types } from "../../model/resource-types.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
 import { completedRecord } from "./early-record.compat.ts";
 
 /** A property map in an exported state. Secrets are encrypted objects. */
@@ -31,8 +32,14 @@ export interface ExportedState extends Bag {
   };
 }
 
+/** Returns the resources in Pulumi's own format, for code that edits a state. Other code uses {@link storedIn}. */
 export function resourcesOf({ deployment }: ExportedState): DeploymentResource[] {
   return deployment?.resources ?? [];
+}
+
+/** Returns the resources of a state, without those that are about to be deleted. */
+export function storedIn(state: ExportedState): StoredResources {
+  return StoredResources.of(resourcesOf(state).filter((each) => !each.delete));
 }
 
 export function withResources(state: ExportedState, resources: DeploymentResource[]): ExportedState {

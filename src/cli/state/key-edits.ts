@@ -5,7 +5,8 @@
 import { isObject } from "../../config/is-object.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
-import { chainOf, fullTypeOf } from "../../model/urn.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
+import { chainOf } from "../../model/urn.ts";
 import {
   bundleKeys,
   type Credentials,
@@ -14,7 +15,7 @@ import {
   withCredentials,
 } from "../../operations/certificates/certificates.ts";
 import type { Api, Authority } from "../../operations/certificates/rotation-record.ts";
-import type { DeploymentResource } from "./format.ts";
+import type { Bag, DeploymentResource } from "./format.ts";
 import { asSecret, isDecryptedSecret } from "./secrets.ts";
 
 /** Applies `edit` to every value, innermost first. Secrets stay secret. */
@@ -25,16 +26,17 @@ export function edited(value: unknown, edit: (value: unknown) => unknown): unkno
   return edit(Object.fromEntries(Object.entries(value).map(([key, item]) => [key, edited(item, edit)])));
 }
 
-/** Returns the cluster's secrets. Other components can also have secrets. */
-export function machineSecretsIn<T>(resources: DeploymentResource[]): T {
-  const secrets = resources.findLast(
-    ({ urn }) => fullTypeOf(urn) === types.secrets && chainOf(urn).at(-2) === types.talosCluster,
-  );
-  return revealed<T>(secrets?.outputs?.machineSecrets ?? {});
+/** Returns the outputs of the cluster's `Secrets`. Other components can also have secrets. */
+export function talosSecretsIn(resources: StoredResources): Bag | undefined {
+  return resources.where(({ urn }) => chainOf(urn).at(-2) === types.talosCluster).outputsOf(types.secrets);
+}
+
+export function machineSecretsIn<T>(resources: StoredResources): T {
+  return revealed<T>(talosSecretsIn(resources)?.machineSecrets ?? {});
 }
 
 /** Returns an authority from the cluster's secrets. */
-export function authorityIn(resources: DeploymentResource[], api: Api): Authority {
+export function authorityIn(resources: StoredResources, api: Api): Authority {
   const { certs } = machineSecretsIn<{ certs: Record<string, { cert: string; key: string }> }>(resources);
   const { cert = "", key = "" } = certs[bundleKeys[api]] ?? {};
   return { crt: cert, key };

@@ -1,10 +1,10 @@
 import { types } from "../../model/resource-types.ts";
 import { nextSerial, serialIn, serialName } from "../../model/serial.ts";
 import { stackOf, urnOf } from "../../model/urn.ts";
-import { type ExportedState, resourcesOf, withResources } from "./format.ts";
+import { type ExportedState, resourcesOf, storedIn, withResources } from "./format.ts";
 
 export function serialOf(state: ExportedState): number | undefined {
-  return serialIn(resourcesOf(state));
+  return serialIn(storedIn(state));
 }
 
 /**

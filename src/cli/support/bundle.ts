@@ -26,7 +26,7 @@ import { renderResults } from "../doctor/findings.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { runRequest } from "../run/run.ts";
-import { resourcesOf } from "../state/format.ts";
+import { resourcesOf, storedIn } from "../state/format.ts";
 import { renderOutcome } from "../summary/outcome-text.ts";
 import { clusterLogs, downstreamLogs } from "./cluster-logs.ts";
 import { placesOf, shareableText } from "./stack-text.ts";
@@ -84,11 +84,11 @@ export async function collectBundle(
         const stack = await engine.open(name);
         if (!stack) return "is not deployed";
         // Logs are only read if all secrets of their stack are known.
-        const resources = resourcesOf(await stack.state.read({ showSecrets: true }));
-        secrets.push(...secretsInState(resources));
+        const state = await stack.state.read({ showSecrets: true });
+        secrets.push(...secretsInState(resourcesOf(state)));
         if (invalid.includes(stackFileName(name))) requireCopiedSecrets(engine.folders, stackFileName(name));
         secrets.push(...(await secretsInConfig(stack)));
-        return (await clusterLogs(stack, resources)).map(([title, text]): Section => [`${name}/${title}`, text]);
+        return (await clusterLogs(stack, storedIn(state))).map(([title, text]): Section => [`${name}/${title}`, text]);
       }),
     );
   }

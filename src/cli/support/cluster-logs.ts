@@ -1,4 +1,5 @@
 import { talosYaml } from "../../config/go-yaml.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { issueCertificate } from "../../operations/certificates/client-certificate.ts";
 import type { Authority } from "../../operations/certificates/rotation-record.ts";
 import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
@@ -6,7 +7,6 @@ import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import type { ClusterCommand, FoundDownstream } from "../cluster-state/cluster-command.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { statusOfFeatures } from "../run/status/feature-status.ts";
-import type { DeploymentResource } from "../state/format.ts";
 import { authorityIn } from "../state/key-edits.ts";
 
 const hourMs = 3_600_000;
@@ -16,7 +16,7 @@ const hourMs = 3_600_000;
  * which a stack lacks after a failed first `up`.
  * @param resources with secrets in plain text
  */
-export async function clusterLogs(stack: EngineStack, resources: DeploymentResource[]): Promise<[string, string][]> {
+export async function clusterLogs(stack: EngineStack, resources: StoredResources): Promise<[string, string][]> {
   const { name, deployed } = stack;
   const cluster = clusterInState(deployed, name);
   if (cluster.nodes.length === 0) return [];

@@ -11,6 +11,7 @@ import { ConfigError, locate, type Problem } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
 import { describeFix } from "../../model/decisions.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
 import { keptDefaults, needsState, siteDefaults } from "../../program/charts/kept-defaults.ts";
 import { chartKey, plannedCharts } from "../../program/charts/planned-charts.ts";
 import { clusterWarnings, versionWarnings } from "../../program/cluster/warnings.ts";
@@ -151,7 +152,7 @@ function checkPlan(
   // Only the state shows whether `up` refuses these, or asks for a decision.
   const hazards = unacceptedHazards(plan);
   found.warnings.push(...locate([...risks, ...hazards], stackFileName(stack), clusterKey));
-  const deployed = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [] };
+  const deployed = { ...deployedIn(StoredResources.none), unavailableHosts: new Map(), offlineHosts: [] };
   const nothing = { guests: [], deployed, unfinished: [], heldBecause: undefined };
   const published = { releases: plan.shared.releases, images: {} };
   const ofVersions = checkVersions(stack, firstPlan(stack, plan, files), found);

@@ -7,6 +7,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { MaybeObserved, ObservedNode } from "../../model/observed.ts";
 import { types } from "../../model/resource-types.ts";
 import { shellWord } from "../../model/shell-word.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { apiNames, flagsOf, type RotationRecord } from "../certificates/rotation-record.ts";
 
 /** A state of a cluster that restricts commands until it ends, such as a shutdown. `--json` prints it. */
@@ -31,7 +32,7 @@ export interface Condition {
 /** The sources from which conditions are derived. */
 interface Records {
   /** Resources in the state of the stack. */
-  resources: readonly { type: string; outputs?: Record<string, unknown> }[];
+  resources: StoredResources;
   /**
    * The cluster in that state. Maintenances and shutdowns are only found if its nodes have `live`, the VM as Proxmox VE
    * reports it now.
@@ -54,7 +55,7 @@ export function conditionsOf(stack: string, records: Records): Condition[] {
   const controlPlanes = nodes.filter(({ name }) => deployed.nodes.get(name)?.role !== "worker");
   const isHeld = hostsWithQuorum(controlPlanes).length > 0;
   const found = isHeld ? [...maintenances, ...shutdown] : [...shutdown, ...maintenances];
-  if (resources.some(({ type }) => type === types.unfinishedImport)) {
+  if (resources.has(types.unfinishedImport)) {
     const text = `the import of stack ${stack} was interrupted, so its state is incomplete`;
     found.push({ kind: "import", text, next: orrery(`import ${stack}`) });
   }
@@ -63,7 +64,7 @@ export function conditionsOf(stack: string, records: Records): Condition[] {
     const from = restore.snapshot === undefined ? "<snapshot>" : shellWord(restore.snapshot);
     found.push({ kind: "restore", text, next: orrery(`restore ${stack} --from ${from}`) });
   }
-  const rotation = resources.find(({ type }) => type === types.rotation)?.outputs as RotationRecord | undefined;
+  const rotation = resources.outputsOf(types.rotation) as RotationRecord | undefined;
   if (rotation) {
     const text = `the rotation of the ${apiNames[rotation.api]} certificate authority of ${stack} has not finished`;
     found.push({ kind: "rotation", text, next: orrery(["rotate", stack, ...flagsOf(rotation.apis)].join(" ")) });

@@ -1,10 +1,9 @@
 /** Predicts Pulumi's steps (create, update, delete) from the state and the program, so that checks can run early. */
 import type * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../config/schema-tree.ts";
-import { nameOf } from "../../model/urn.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import type { Step } from "../hooks/guard-hooks.ts";
 import { knownInputs } from "../hooks/plain-inputs.ts";
-import type { State } from "../hooks/read-state.ts";
 import { hasEngineTransforms } from "../sdk-patches/engine-transforms.ts";
 
 type Values = Record<string, unknown>;
@@ -23,9 +22,9 @@ export function keyOf({ type, name }: Pick<Step, "type" | "name">): string {
  * Returns a deletion step for each resource in the state, by {@link keyOf}. A program can only read the outputs of
  * these resources, so they are also used as the old inputs.
  */
-export function storedSteps(state: State): Map<string, Step> {
-  const steps = Object.entries(state).map(
-    ([urn, { type, outputs }]): Step => ({ urn, type, name: nameOf(urn), oldInputs: outputs, oldOutputs: outputs }),
+export function storedSteps(state: StoredResources): Map<string, Step> {
+  const steps = [...state].map(
+    ({ urn, type, name, outputs }): Step => ({ urn, type, name, oldInputs: outputs, oldOutputs: outputs }),
   );
   return new Map(steps.map((step) => [keyOf(step), step]));
 }

@@ -11,12 +11,12 @@ import { reasonsIn } from "../../model/guards.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { includes, matchesAny, replaces } from "../../model/selection.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { stopsRun, type Verdict } from "../../model/verdict.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { engineCommand } from "../hooks/engine-command.ts";
 import { type Guard, preflightGuardsOf, type Step, verdictOf } from "../hooks/guard-hooks.ts";
-import type { State } from "../hooks/read-state.ts";
 import { abandonRegistrations } from "../sdk-patches/whole-program.ts";
 import { keyOf, plannedStep, storedSteps } from "./expected-steps.ts";
 import { HeldResources } from "./held-resources.ts";
@@ -25,7 +25,7 @@ import { rejectUnlessDestroyed } from "./rejection.ts";
 const rejection = "preflight";
 
 interface PreflightArgs {
-  state: State;
+  state: StoredResources;
   storedKubeconfig?: KubeconfigText;
   /** Whether this run belongs to `replace`, which erases a node that a refused `up` can't restore. @default false */
   isReplacing?: boolean;

@@ -1,14 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import pRetry from "p-retry";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
-import { readStackResources, type StackResources } from "../sdk-patches/stack-resources.ts";
-
-export type State = StackResources;
+import { readStackResources } from "../sdk-patches/stack-resources.ts";
 
 const readAttempts = 5;
 
-const ownStates = new WeakMap<object, Promise<State>>();
+const ownStates = new WeakMap<object, Promise<StoredResources>>();
 
 /** Returns the name by which the engine finds a stack of this project. */
 export function fullStackName(stack: string): string {
@@ -18,7 +17,7 @@ export function fullStackName(stack: string): string {
 }
 
 /** Reads the resources of a stack in this project, except those that are about to be deleted. */
-export async function readState(stack: string): Promise<State> {
+export async function readState(stack: string): Promise<StoredResources> {
   const stackName = fullStackName(stack);
   return pRetry(() => readStackResources(stackName), {
     retries: readAttempts - 1,
@@ -30,7 +29,7 @@ export async function readState(stack: string): Promise<State> {
 }
 
 /** Returns the state of the current stack. It is read once in a run, so that it does not contain the run's changes. */
-export function readOwnState(): Promise<State> {
+export function readOwnState(): Promise<StoredResources> {
   const run = pulumi.runtime.getMonitor() ?? {};
   const state = ownStates.get(run) ?? readState(pulumi.getStack());
   ownStates.set(run, state);

@@ -12,7 +12,7 @@ import { observe } from "../../model/observation.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { types } from "../../model/resource-types.ts";
 import { describeUpgradeInputs, type UpgradeInputs, upgradeInputs, upgradeName } from "../../model/upgrade-inputs.ts";
-import { chainOf, isUpgradeStep, nameOf, stackOf, urnOf } from "../../model/urn.ts";
+import { chainOf, isUpgradeStep, stackOf, urnOf } from "../../model/urn.ts";
 import { allowed, enforce, refusedIf, type Verdict } from "../../model/verdict.ts";
 import { sha256 } from "../../util/checksums.ts";
 import { knownValue } from "../hooks/after-up.ts";
@@ -71,9 +71,9 @@ export class UpgradeHooks {
     const names = systems.startsNoUpgrade ? [] : onlineNodes(facts.nodes).map(({ name }) => name);
     const isNew = (node: string): boolean => deployed.nodes.get(node)?.address === undefined;
     const outdated = names.filter((node) => !isNew(node) && systems.nodes.get(node)?.isDeployed === false);
-    const resource = deployed
-      .resources?.()
-      .find(({ urn }) => isUpgradeStep(urn) && nameOf(urn) === upgradeName(cluster));
+    const resource = [...deployed.resources].find(
+      ({ urn, name }) => isUpgradeStep(urn) && name === upgradeName(cluster),
+    );
     this.stored = resource?.outputs.environment as UpgradeInputs | undefined;
     const installers = [...systems.nodes.values()].map(({ installer }) => installer);
     this.inputs = upgradeInputs(

@@ -4,9 +4,8 @@
  */
 import type { Deployed, DeployedNode, NodePlan } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { chainOf } from "../../model/urn.ts";
-
-type Resource = ReturnType<NonNullable<Deployed["resources"]>>[number];
+import type { StoredResource } from "../../model/stored-resources.ts";
+import { isOfCluster } from "../../model/urn.ts";
 
 export interface StoredNode extends DeployedNode {
   name: string;
@@ -40,20 +39,21 @@ export function storedCluster(deployed: Deployed): StoredCluster | undefined {
   // cluster.
   const nodes = storedNodes(deployed).filter(({ isUnfinished }) => !isUnfinished || deployed.clusterNames.length === 1);
   const [first] = nodes;
-  const started = clusterResources(deployed, types.talosCluster).at(-1)?.outputs.release as Deployed["release"];
+  const started = deployed.resources.outputsOf(types.talosCluster)?.release as Deployed["release"];
   return {
     name,
     id: first?.number?.clusterId ?? (first?.vmId === undefined ? undefined : Math.floor(first.vmId / 1000)),
     release: deployed.release ?? started,
     nodes,
-    hasDownstream: deployed.resources?.().some(({ type }) => type === types.downstreamClusters) ?? false,
+    hasDownstream: deployed.resources.has(types.downstreamClusters),
     hasOutputs: ["nodes", "release", "endpoint"].every((key) => deployed.outputs?.()[key] !== undefined),
   };
 }
 
 /** Returns the nodes that have a VM or a configuration. A role is unknown if only an unreadable secret contains it. */
 export function storedNodes(deployed: Deployed): StoredNode[] {
-  const byName = (type: string) => new Map(clusterResources(deployed, type).map((each) => [each.name, each]));
+  const own = (type: string) => deployed.resources.ofType(type).filter(isOfCluster);
+  const byName = (type: string) => new Map(own(type).map((each) => [each.name, each]));
   const [vms, configurations] = [byName(types.vm), byName(types.configurationApply)];
   const listed = [...((deployed.outputs?.().nodes ?? []) as Partial<NodePlan>[])];
   const positions = new Map(listed.map(({ name }, index) => [name, index]));
@@ -74,23 +74,18 @@ export function storedNodes(deployed: Deployed): StoredNode[] {
   return nodes.sort((a, b) => positionOf(a.name) - positionOf(b.name) || a.name.localeCompare(b.name));
 }
 
-/** Returns the cluster's resources of a type. Other components also have VMs and secrets. */
-export function clusterResources({ resources }: Deployed, wanted: string): Resource[] {
-  return (resources?.() ?? []).filter(({ type, urn }) => type === wanted && chainOf(urn).includes(types.talosCluster));
-}
-
-function configuredRole(configuration: Resource | undefined): StoredNode["role"] {
+function configuredRole(configuration: StoredResource | undefined): StoredNode["role"] {
   const { machineConfigurationInputWo, machineConfigurationInput } = configuration?.inputs ?? {};
   const text = String(machineConfigurationInputWo ?? machineConfigurationInput);
   return /^ +type: (controlplane|worker)$/m.exec(text)?.[1] as StoredNode["role"];
 }
 
-function taggedRole(vm: Resource | undefined): StoredNode["role"] {
+function taggedRole(vm: StoredResource | undefined): StoredNode["role"] {
   const tags = vm?.outputs.tags;
   return (["controlplane", "worker"] as const).find((role) => Array.isArray(tags) && tags.includes(role));
 }
 
-function sizeOf(vm: Resource | undefined): StoredNode["size"] {
+function sizeOf(vm: StoredResource | undefined): StoredNode["size"] {
   const { cpu, memory } = (vm?.outputs ?? {}) as Record<string, Record<string, number> | undefined>;
   if (!cpu?.cores || !memory?.dedicated) return undefined;
   const sockets = cpu.sockets || 1;

@@ -7,6 +7,7 @@ import { macAddress } from "../../model/addressing.ts";
 import { settingsIn } from "../../model/api-settings.ts";
 import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
+import type { StoredResource } from "../../model/stored-resources.ts";
 import { chainOf } from "../../model/urn.ts";
 import type { VmClaim } from "../../proxmox/vms/vm-ownership.ts";
 import { macAddressOf, vmIdOf } from "../../talos/nodes/node-identities.ts";
@@ -39,13 +40,6 @@ export interface StackClaim extends VmClaim {
 
 type RuleSettings = { list?: string; vmId?: number };
 
-/** A resource in Pulumi's state, or in one of its steps. */
-interface Resource {
-  urn: string;
-  type: string;
-  outputs: Record<string, unknown>;
-}
-
 /**
  * Returns the VMs that a stack file defines, even if it cannot be fully planned yet.
  * @param pool the site's Proxmox VE resource pool. @default none
@@ -67,7 +61,7 @@ export function wantedVms(
 }
 
 /** Returns the VM ID that a resource of Orrery acts on; undefined for other resources. A refresh does not change it. */
-export function vmIdIn({ urn, type, outputs }: Resource): number | undefined {
+export function vmIdIn({ urn, type, outputs }: Omit<StoredResource, "name">): number | undefined {
   const ofVm: string[] = [types.vm, types.firewallRules, types.firewallOptions];
   const id =
     type === types.haResource ? String(outputs.resourceId).replace("vm:", "") : ofVm.includes(type) && outputs.vmId;
@@ -136,7 +130,7 @@ export function nodeClaims(deployed: Deployed, planned: readonly PlannedNode[]):
 
 /** Returns a claim for each ID that resources in the state act on, and for each one that a new VM would get. */
 export function stackClaims(deployed: Deployed, wanted: readonly WantedVm[]): StackClaim[] {
-  const hanging = (deployed.resources?.() ?? []).flatMap((each) => {
+  const hanging = [...deployed.resources].flatMap((each) => {
     // If a VM also has an administrator's firewall rules, a command resource manages ours, and its settings have the
     // ID.
     const rules = chainOf(each.urn).includes(types.talosCluster) ? settingsIn<RuleSettings>(each.outputs) : undefined;

@@ -82,7 +82,7 @@ export function ownDisksOf(deployed: Deployed, name: string): RecordedDisk[] {
 
 /** Returns the outputs of a node's VM or a template in the state. */
 export function storedVm({ resources }: Deployed, name: string): VmValues | undefined {
-  return resources?.().find((each) => each.type === types.vm && each.name === name)?.outputs;
+  return resources.ofType(types.vm).find((each) => each.name === name)?.outputs;
 }
 
 export function storedDisks(deployed: Deployed, name: string): RecordedDisk[] {

@@ -32,7 +32,7 @@ export async function configurationFindings(
   // Skip the node if its Kubernetes version differs, or if a rotation of credentials is unfinished. Other reports cover
   // these cases, with different advice.
   if (storedSystem(state, name)?.kubernetes !== versionsIn(configuration).kubernetes) return [];
-  if (state.resources?.().some(({ type }) => type === types.rotation)) return [];
+  if (state.resources.has(types.rotation)) return [];
   const finding = { node: name, kind: "machine-configuration" } as const;
   const wanted = await configurationOf(name);
   if (!wanted) {
@@ -55,7 +55,7 @@ export function reapplyHint(stack: string, nodes: readonly string[]): string {
 
 /** Returns the configuration that a node was given; undefined if it is encrypted, or after a refresh or an import. */
 export function storedConfiguration(state: Deployed, node: string): string | undefined {
-  const resource = state.resources?.().find(({ type, name }) => type === types.configurationApply && name === node);
+  const resource = state.resources.ofType(types.configurationApply).find(({ name }) => name === node);
   const text = resource?.inputs?.machineConfigurationInputWo;
   return typeof text === "string" ? text : undefined;
 }

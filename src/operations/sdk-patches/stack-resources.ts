@@ -7,19 +7,18 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { revealed } from "../../model/secret-marks.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
 import { oldestSdk } from "./supported-sdk.ts";
 
-/** Resources in the state of a stack, by URN. Outputs can contain secrets, which look like any other value. */
-export type StackResources = Record<string, { type: string; outputs: Record<string, unknown> }>;
-
 /**
- * Returns the resources of a stack, except those that are about to be deleted.
+ * Returns the resources of a stack, except those that are about to be deleted. Secrets look like any other value.
  * @throws pulumi.RunError if the engine does not have the function
  */
-export async function readStackResources(stackName: string): Promise<StackResources> {
+export async function readStackResources(stackName: string): Promise<StoredResources> {
   try {
     const { outputs } = await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName });
-    return revealed(outputs ?? {});
+    const byUrn = revealed<Record<string, { type: string; outputs: Record<string, unknown> }>>(outputs ?? {});
+    return StoredResources.of(Object.entries(byUrn).map(([urn, resource]) => ({ ...resource, urn })));
   } catch (error) {
     if (!String(error).includes("unrecognized function name")) throw error;
     throw new pulumi.RunError(

@@ -76,8 +76,9 @@ export async function observeStaging(
  * configuration cannot be read from here. Short values are skipped, because they are usually names or flags.
  */
 function secretsIn({ resources }: Deployed): string[] {
-  return (resources?.() ?? [])
-    .flatMap(({ outputs }) => (outputs.kind === "Secret" ? Object.values(outputs.data ?? {}) : []))
+  return resources
+    .objects()
+    .flatMap(({ kind, data }) => (kind === "Secret" ? Object.values(data ?? {}) : []))
     .map((value) => Buffer.from(String(value), "base64").toString())
     .filter((value) => value.length >= 8);
 }

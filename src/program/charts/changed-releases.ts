@@ -14,7 +14,6 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { keysIn, replaceIn } from "../../config/secret-text.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf } from "../../model/urn.ts";
 import type { ReleaseOwner } from "../../operations/charts/kept-claims.ts";
 import { sha256 } from "../../util/checksums.ts";
 import { type ChartsPlan, chartKey, deliveringObjects } from "./planned-charts.ts";
@@ -123,7 +122,7 @@ export function hasNewOrder(plan: ChartsPlan, deployed: Deployed): boolean {
 }
 
 function storedRecords({ resources }: Deployed): ChartRecords {
-  return resources?.().findLast(({ type }) => type === types.platformAddons)?.outputs ?? {};
+  return resources.outputsOf(types.platformAddons) ?? {};
 }
 
 export function chartRecords(plan: ChartsPlan, deployed: Deployed): ChartRecords {
@@ -216,16 +215,17 @@ export function changedReleases(
   secrets: Readonly<Record<string, string>>,
   forced?: ForcedReleases,
 ): ChangedRelease[] {
-  const resources = deployed.resources?.() ?? [];
+  const { resources } = deployed;
   const versionOf = storedCharts(deployed);
   const { gitCharts, secretValues } = storedRecords(deployed);
   const handed = engineObjectsOf(plan.addons, plan.facts);
-  const storedDigest = valueDigests(resources.map(({ outputs }) => outputs));
+  const storedDigest = valueDigests(resources.objects());
   const plannedDigest = valueDigests(deliveringObjects(plan));
   const requests = resources
-    .filter(({ urn }) => isPartOf(urn, types.platformAddons))
-    .map(({ outputs }) => releaseIn(outputs[inputsField] ?? outputs));
-  const helmReleases = resources.flatMap(({ type, outputs }) => (type === types.helmRelease ? [outputs] : []));
+    .within(types.platformAddons)
+    .objects()
+    .map((outputs) => releaseIn(outputs[inputsField] ?? outputs));
+  const helmReleases = resources.ofType(types.helmRelease).map(({ outputs }) => outputs);
 
   return plannedReleases(plan).flatMap((release): ChangedRelease | [] => {
     const { name, namespace, cluster, chart, source } = release;

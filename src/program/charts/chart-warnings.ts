@@ -16,7 +16,6 @@ import { stackFileName } from "../../config/index.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf } from "../../model/urn.ts";
 import { sharedStack } from "../names.ts";
 import { chartKey, oneOfEachGroup, type PlannedChart } from "./planned-charts.ts";
 import { archiveOf } from "./render-release.ts";
@@ -98,8 +97,8 @@ export function stepWarnings(charts: readonly PlannedChart[], stored: VersionOf)
 
 /** Names the CRDs that a hook applies, because they are not resources of the stack. */
 export function definitionWarnings(addons: readonly AddonPlan[], deployed: Deployed, project: string): string[] {
-  return (deployed.resources?.() ?? []).flatMap(({ urn, type, outputs }) => {
-    if (type !== types.helmRelease || !isPartOf(urn, types.platformAddons)) return [];
+  const releases = deployed.resources.within(types.platformAddons).ofType(types.helmRelease);
+  return releases.flatMap(({ outputs }) => {
     const { name = "", chart, delivery, fromGit } = addons.find((addon) => addon.name === outputs.name) ?? {};
     if (!chart || !isByPulumi(delivery) || fromGit) return [];
     const before: ChartInputs = { name, chart: String(outputs.chart), version: String(outputs.version) };

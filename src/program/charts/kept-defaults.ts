@@ -57,7 +57,7 @@ export function deployedDefaults({ outputs }: Deployed): Defaults | undefined {
  * @param ofSite the site's defaults, which apply if that attempt has stored no others
  */
 export function initialDefaults(deployed: Deployed, ofSite: Defaults): Defaults {
-  const hasBegun = deployed.resources?.().some(({ type }) => type === types.platformAddons);
+  const hasBegun = deployed.resources.has(types.platformAddons);
   return hasBegun ? storedDefaults(startedIn(deployed).defaults ?? ofSite) : newestDefaults;
 }
 

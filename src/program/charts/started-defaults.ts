@@ -29,8 +29,7 @@ export function startedDefaults(
 }
 
 export function startedIn({ resources }: Deployed): StartedDefaults {
-  const platform = resources?.().findLast(({ type }) => type === types.platformAddons);
-  return platform?.outputs.startedDefaults ?? {};
+  return resources.outputsOf(types.platformAddons)?.startedDefaults ?? {};
 }
 
 /**

@@ -8,7 +8,6 @@ import { plainVersion } from "../../config/addons.ts";
 import type { Release } from "../../config/shared.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf } from "../../model/urn.ts";
 import { type ChartId, chartKey, type PlannedChart } from "./planned-charts.ts";
 import { earlierProviders } from "./providers.compat.ts";
 
@@ -53,9 +52,7 @@ export function finishedCharts({ outputs }: Deployed): VersionOf {
  */
 export function storedCharts(deployed: Deployed): VersionOf {
   const [own, downstream] = [types.platformAddons, types.downstreamClusters].map((component) =>
-    versionsIn(
-      (deployed.resources?.() ?? []).flatMap(({ urn, outputs }) => (isPartOf(urn, component) ? [outputs] : [])),
-    ),
+    versionsIn(deployed.resources.within(component).objects()),
   );
   const finished = finishedCharts(deployed);
   return (chart) => (chart.cluster === undefined ? own : downstream)?.(chart) ?? finished(chart);

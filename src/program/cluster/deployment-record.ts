@@ -9,6 +9,7 @@ import { enforceFindings, type Finding, refusals } from "../../model/findings.ts
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import type { Observation } from "../../model/observation.ts";
 import { serialIn } from "../../model/serial.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import {
   type LastDeployment,
   olderStateProblem,
@@ -19,7 +20,6 @@ import {
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { knownValue } from "../../operations/hooks/after-up.ts";
 import { engineCommand } from "../../operations/hooks/engine-command.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { StateSerial } from "../state-serial.ts";
 
@@ -34,7 +34,7 @@ const previewSeconds = 4;
  */
 export class DeploymentRecord {
   private readonly stack: string;
-  private readonly state: State;
+  private readonly state: StoredResources;
   private readonly isPreview = pulumi.runtime.isDryRun();
   private readonly isRefresh = engineCommand().verb === "refresh";
   /** Whether the run leaves the serial unchanged, both in the state and in the cluster. */
@@ -46,7 +46,7 @@ export class DeploymentRecord {
   private isRecorded = false;
 
   /** @param isPassive for an import, which replaces the state, and for the run before a restore of etcd */
-  constructor(stack: string, state: State, isPassive: boolean) {
+  constructor(stack: string, state: StoredResources, isPassive: boolean) {
     this.stack = stack;
     this.state = state;
     this.isPassive = isPassive;
@@ -100,7 +100,7 @@ export class DeploymentRecord {
   }
 
   private get own(): number | undefined {
-    return this.serial?.value ?? serialIn(Object.values(this.state));
+    return this.serial?.value ?? serialIn(this.state);
   }
 
   private async record(): Promise<void> {

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { stackFileName } from "../../config/load.ts";
 import { types } from "../../model/resource-types.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { sendReport } from "../../operations/hooks/hooks.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
 import type { Outputs, ProgramOptions } from "../options.ts";
 
 type Options = Pick<ProgramOptions, "own" | "mode" | "caller">;
@@ -63,8 +63,8 @@ export class Protection {
    * Returns outputs for the deletion guard, from which commands that don't run the program learn that a component has
    * `protect`.
    */
-  recordAfter(state: State): Outputs {
-    const stored = Object.values(state).find(({ type }) => type === types.deletionGuard)?.outputs;
+  recordAfter(state: StoredResources): Outputs {
+    const stored = state.outputsOf(types.deletionGuard);
     // The option alone changes no resource, so report the change. Otherwise, `orrery up` would end after its preview.
     if (this.isOfComponent !== Boolean(stored?.protectedByComponent)) sendReport({ kind: "outdated-records" });
     return this.isOfComponent ? { protectedByComponent: true } : {};

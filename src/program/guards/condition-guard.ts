@@ -13,6 +13,7 @@ import type { MaybeObserved, Observed } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { failureMessage } from "../../model/reports.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { isUpgradeStep } from "../../model/urn.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
@@ -22,7 +23,7 @@ import { isHeld } from "../../proxmox/vms/vm-holds.ts";
 import type { Mode } from "../mode.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
-import { deployedIn, type State } from "../read/deployed.ts";
+import { deployedIn } from "../read/deployed.ts";
 import { withCurrentMarks } from "../read/live-vms.ts";
 
 /** The action of a run, and the nodes whose VMs it changes. */
@@ -35,11 +36,11 @@ const systemKeys = ["talos", "kubernetes", "extensions", "kernelArguments"] as c
 
 export class ConditionGuard {
   private readonly stack: string;
-  private readonly state: State;
+  private readonly state: StoredResources;
   private readonly mode: Mode;
   private conditions: Condition[] = [];
 
-  constructor(stack: string, state: State, mode: Mode) {
+  constructor(stack: string, state: StoredResources, mode: Mode) {
     this.stack = stack;
     this.state = state;
     this.mode = mode;
@@ -87,8 +88,7 @@ export class ConditionGuard {
   }
 
   private read(deployed: MaybeObserved): void {
-    const resources = Object.values(this.state);
-    this.conditions = this.mode.kind === "import" ? [] : conditionsOf(this.stack, { resources, deployed });
+    this.conditions = this.mode.kind === "import" ? [] : conditionsOf(this.stack, { resources: this.state, deployed });
   }
 
   private problemOf([action, nodes]: Intent): string | undefined {

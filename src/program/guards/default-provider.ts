@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { awaitedLater } from "../../model/observation.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
-import { nameOf } from "../../model/urn.ts";
-import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
+import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 
 /**
@@ -20,10 +20,10 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
   const check = async ({ resource, type, name }: pulumi.ResourceTransformationArgs): Promise<void> => {
     // The resource's constructor selects the provider after all transformations, so the provider is known after this
     // `await`.
-    const state: State = await (isMocked() ? {} : readOwnState());
+    const state = await (isMocked() ? StoredResources.none : readOwnState());
     if (resource.getProvider(type)) return;
     const problem = `${type.split(":").at(-1)} ${name} has no provider, so it goes to the current context of your kubeconfig, which can be another cluster; pass \`provider: platform.kubernetes\`, where \`platform\` is your PlatformAddons or Cluster, or set \`kubernetes:context\` in the stack's configuration`;
-    const isStored = Object.entries(state).some(([urn, each]) => each.type === type && nameOf(urn) === name);
+    const isStored = state.outputsOf(type, name) !== undefined;
     // Replace the stack trace with the message, because the SDK prints the trace of every error after the program has
     // returned.
     if (!isStored) throw Object.assign(new pulumi.RunError(problem), { stack: problem });

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { type GuardSettings, guardSettingsOf, overridesIn } from "../../config/overrides.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { sendReport } from "../../operations/hooks/hooks.ts";
 import { previewRecord } from "../../operations/hooks/preview-record.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
 import { pendingRisks } from "../plan/guards/one-run-risks.ts";
 import { storedGuardSettings } from "../read/guard-settings.ts";
 
@@ -13,10 +13,10 @@ import { storedGuardSettings } from "../read/guard-settings.ts";
  */
 export function reportOverrides(
   config: ClusterConfig | SharedConfig,
-  state: State,
+  state: StoredResources,
   shared: SharedConfig,
 ): GuardSettings {
-  const stored = storedGuardSettings(Object.values(state));
+  const stored = storedGuardSettings(state);
   previewRecord()?.overrides.push(...overridesIn(config, stored, shared));
   const pending = "id" in config ? pendingRisks(config) : [];
   const settings = { ...guardSettingsOf(config, shared), ...(pending.length > 0 && { pendingRisks: pending }) };

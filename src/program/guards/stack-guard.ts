@@ -65,7 +65,7 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
   const refusal = destroying ? await protection.destroyProblem() : undefined;
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
-  const urns = Object.keys(state);
+  const { urns } = state;
   const deployed = new DeployedStack(urns, destroying, engineCommand().verb !== undefined);
   deployed.checkout = opened.checkout;
   const passed = passedRefusals();

@@ -5,11 +5,7 @@
  */
 import type { AddonRecords, RecordOutputs } from "../../model/addon-records.ts";
 import { types } from "../../model/resource-types.ts";
-
-interface Resource {
-  type: string;
-  outputs: Record<string, unknown>;
-}
+import type { StoredResources } from "../../model/stored-resources.ts";
 
 /** Tells whether the state has resources for the things that records describe. */
 interface Subjects {
@@ -19,8 +15,8 @@ interface Subjects {
   hasDownstreamAddon(cluster: string, name: string): boolean;
 }
 
-export function recordOutputsIn(resources: readonly Resource[]): RecordOutputs {
-  return resources.findLast(({ type }) => type === types.platformAddons)?.outputs ?? {};
+export function recordOutputsIn(resources: StoredResources): RecordOutputs {
+  return resources.outputsOf(types.platformAddons) ?? {};
 }
 
 /**

@@ -1,14 +1,14 @@
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { chainOf, isPartOf } from "../../model/urn.ts";
+import { isPartOf } from "../../model/urn.ts";
 
 /** Returns the objects and Helm releases of the last `up`, or of the last `render`. */
 export type Delivered = () => readonly Partial<KubernetesObject>[];
 
 export function deliveredIn(deployed: Deployed | undefined): Delivered {
   return () => [
-    ...(deployed?.resources?.() ?? []).flatMap(({ urn, outputs }) =>
-      isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters) || isImported(urn)
+    ...[...(deployed?.resources ?? [])].flatMap(({ urn, type, outputs }) =>
+      isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters) || type === types.importedLabels
         ? [outputs]
         : [],
     ),
@@ -16,8 +16,4 @@ export function deliveredIn(deployed: Deployed | undefined): Delivered {
       deployed?.chartOf?.(name)?.isDropped ? { name, values } : [],
     ),
   ];
-}
-
-function isImported(urn: string): boolean {
-  return chainOf(urn).at(-1) === types.importedLabels;
 }

@@ -1,12 +1,11 @@
 /** Reads from a state which add-ons are deployed. Pure functions. */
 
-import type { StoredResource } from "../../../components/talos-cluster/deployed-cluster.ts";
 import { releaseIn } from "../../addons/delivery/release-inputs.ts";
 import { deployedNamespaces } from "../../addons/plan/addon-namespaces.ts";
 import type { AddonRecords } from "../../model/addon-records.ts";
 import type { Deployed, DeployedChart, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf } from "../../model/urn.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { deliveredAddons } from "../charts/delivered-addons.ts";
 import { recordOutputsIn, recordsIn } from "./addon-records.ts";
 
@@ -17,12 +16,11 @@ type Outputs = Record<string, unknown>;
  * @param managed the managed clusters in the state, by name
  */
 export function deployedAddons(
-  all: readonly StoredResource[],
+  all: StoredResources,
   stack: Outputs,
   managed?: ReadonlyMap<string, unknown>,
 ): Partial<Deployed> {
-  const partOf = (component: string): Outputs[] =>
-    all.filter(({ urn }) => isPartOf(urn, component)).map(({ outputs }) => outputs);
+  const partOf = (component: string): Outputs[] => Array.from(all.within(component), ({ outputs }) => outputs);
   const [platform, outputs] = [partOf(types.platformAddons), recordOutputsIn(all)];
   const charts = platform.map((resource) => ({ resource, release: releaseIn(resource) }));
 

@@ -1,43 +1,36 @@
 /** Reads from the state of a stack what is deployed. Pure functions. */
 
-import {
-  isOfCluster,
-  nodesIn,
-  resourcesIn,
-  type StoredResource,
-} from "../../../components/talos-cluster/deployed-cluster.ts";
+import { nodesIn } from "../../../components/talos-cluster/deployed-cluster.ts";
 import { settingsIn } from "../../model/api-settings.ts";
 import { deployedCanaries } from "../../model/canaries.ts";
 import { endpointIn, withEndpoint } from "../../model/endpoint.ts";
 import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../model/facts.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
-import { isPartOf, nameOf } from "../../model/urn.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
+import { isOfCluster } from "../../model/urn.ts";
 import { newestVmRecords, type VmRecords } from "../../model/vm-record.ts";
 import { validCredentials } from "../../operations/certificates/valid-credentials.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
 import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
 import { publicPassword } from "../../operations/snapshots/identity.ts";
 import { clusterOutputsIn } from "./cluster-outputs.ts";
 import { deployedAddons } from "./deployed-addons.ts";
 import { readingOfFeatures } from "./reading.ts";
 
-export type { State };
-
 /** Returns whether a state contains only the stack itself, its providers, and the `Cluster` of a refused run. */
-export function isEmpty(state: State): boolean {
-  return Object.values(state).every(({ type }) => isOfFamily(type, "pulumi") || type === types.cluster);
+export function isEmpty(state: StoredResources): boolean {
+  return [...state].every(({ type }) => isOfFamily(type, "pulumi") || type === types.cluster);
 }
 
-export function scriptsIn(state: State): Record<string, string> {
-  const commands = Object.entries(state).filter(([, { type }]) => type === types.localCommand);
-  return Object.fromEntries(commands.map(([urn, { outputs }]) => [nameOf(urn), String(outputs.create)]));
+export function scriptsIn(state: StoredResources): Record<string, string> {
+  const commands = state.ofType(types.localCommand);
+  return Object.fromEntries(commands.map(({ name, outputs }) => [name, String(outputs.create)]));
 }
 
 /** The parts of a state that describe its cluster. */
 interface Records {
-  all: StoredResource[];
+  state: StoredResources;
   /** Resources of the `TalosCluster`. */
-  own: StoredResource[];
+  own: StoredResources;
   /** Outputs of the stack. They only change with a successful `up`. */
   stack: Record<string, unknown>;
   /** Outputs of the `TalosCluster`, which a failed `up` can also have changed. */
@@ -46,11 +39,10 @@ interface Records {
   keys: Record<string, unknown> | undefined;
 }
 
-export function deployedIn(state: State): Deployed {
-  const all = resourcesIn(state);
-  const own = all.filter(isOfCluster);
-  const [cluster, keys] = [lastOutputs(own, types.talosCluster), lastOutputs(own, types.secrets)];
-  const records: Records = { all, own, stack: clusterOutputsIn(state), cluster, keys };
+export function deployedIn(state: StoredResources): Deployed {
+  const own = state.where(isOfCluster);
+  const [cluster, keys] = [own.outputsOf(types.talosCluster), own.outputsOf(types.secrets)];
+  const records: Records = { state, own, stack: clusterOutputsIn(state), cluster, keys };
   const nodes = recordedNodes(records);
   const bootstrap = recordedBootstrap(records);
   // A cluster only counts as running its versions once it is bootstrapped, or a node has a configuration.
@@ -58,7 +50,7 @@ export function deployedIn(state: State): Deployed {
   const unrecorded = Object.keys(cluster?.nodes ?? {}).filter((name) => !nodes.has(name));
   const ofFeatures: Partial<Deployed> = Object.assign(
     {},
-    ...readingOfFeatures().map(({ deployed }) => deployed?.(all, records.stack)),
+    ...readingOfFeatures().map(({ deployed }) => deployed?.(state, records.stack)),
   );
   const optional: Partial<Deployed> = {
     ...ofFeatures,
@@ -68,17 +60,17 @@ export function deployedIn(state: State): Deployed {
     ...recordedRelease(records, hasRelease),
     ...recordedAccess(records),
     vmRecords: recordedVms(records),
-    ...deployedAddons(all, records.stack, ofFeatures.downstream),
+    ...deployedAddons(state, records.stack, ofFeatures.downstream),
     ciliumObjects: ciliumObjectsIn(state),
-    resources: all.length > 0 ? () => all : undefined,
     outputs: "nodes" in records.stack ? () => records.stack : undefined,
   };
   return {
     ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
     nodes,
-    clusterNames: [...new Set(ofType(own, types.talosCluster).map(({ name }) => name))],
+    clusterNames: [...new Set(own.ofType(types.talosCluster).map(({ name }) => name))],
     hasSecrets: keys !== undefined,
-    urns: Object.keys(state),
+    resources: state,
+    urns: state.urns,
   };
 }
 
@@ -104,14 +96,14 @@ function withListed(node: DeployedNode, { role, vmId, host, offline }: ListedNod
   return { ...node, role, isMetal: vmId === undefined, ...moved, ...dropped, ...(offline && { wasOffline: offline }) };
 }
 
-function recordedVms({ all }: Records): VmRecords | undefined {
-  const holders = [...ofType(all, types.talosCluster), ...ofType(all, types.deletionGuard)];
+function recordedVms({ state }: Records): VmRecords | undefined {
+  const holders = [...state.ofType(types.talosCluster), ...state.ofType(types.deletionGuard)];
   return newestVmRecords(holders.map(({ outputs }) => outputs.vmRecords as VmRecords | undefined));
 }
 
 /** Returns how the cluster was created, and how it was repaired since. */
 function recordedBootstrap({ own, stack, cluster }: Records): Partial<Deployed> {
-  const commands = ofType(own, types.localCommand).filter(({ outputs }) => !settingsIn(outputs));
+  const commands = own.ofType(types.localCommand).filter(({ outputs }) => !settingsIn(outputs));
   const variable = (key: string): string | undefined =>
     commands.map(({ outputs }) => (outputs.environment as Record<string, string> | undefined)?.[key]).find(Boolean);
   return {
@@ -153,7 +145,7 @@ function unfinishedUpgrade(release: Deployed["release"], started?: StartedReleas
 
 /** Returns the endpoint and the credentials. */
 function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deployed> {
-  const access = lastOutputs(own, types.kubeconfig);
+  const access = own.outputsOf(types.kubeconfig);
   const talosconfig = cluster?.talosconfig;
   // After a failed first `up`, take the endpoint from the kubeconfig, because pods can already have tokens for it.
   const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
@@ -168,22 +160,13 @@ function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deploye
   };
 }
 
-function ofType(resources: StoredResource[], wanted: string): StoredResource[] {
-  return resources.filter(({ type }) => type === wanted);
-}
-
-function lastOutputs(resources: StoredResource[], type: string): Record<string, unknown> | undefined {
-  return ofType(resources, type).at(-1)?.outputs;
-}
-
-function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
-  const platform = Object.entries(state).filter(([urn]) => isPartOf(urn, types.platformAddons));
-  const [release] =
-    platform.find(([, { type, outputs }]) => type === types.helmRelease && outputs.name === "cilium") ?? [];
-  if (release === undefined) return undefined;
-  return platform.flatMap(([urn, { outputs }]) => {
+function ciliumObjectsIn(state: StoredResources): KubernetesObject[] | undefined {
+  const platform = state.within(types.platformAddons);
+  const release = platform.ofType(types.helmRelease).find(({ outputs }) => outputs.name === "cilium");
+  if (!release) return undefined;
+  return [...platform].flatMap(({ name, outputs }) => {
     const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
-    const isOwn = nameOf(urn) === `${nameOf(release)}-${kind?.toLowerCase()}-${metadata?.name}`;
+    const isOwn = name === `${release.name}-${kind?.toLowerCase()}-${metadata?.name}`;
     // Skip objects from the user's `manifests`, which are deleted when that key is removed.
     return isOwn && apiVersion?.startsWith("cilium.io/") && kind && metadata
       ? [{ apiVersion, kind, metadata: { name: metadata.name } }]

@@ -19,7 +19,7 @@ import { readStateOf } from "./read-state.ts";
 export async function readExistingImages(stack: string, files: StackFiles, project: string): Promise<StackFiles> {
   const releases = Object.entries(files.shared.releases);
   if (releases.every(([, release]) => extensionImages(release).length === 0)) return files;
-  const urns = Object.keys(await readStateOf(sharedStack));
+  const { urns } = await readStateOf(sharedStack);
   const folder = join(project, imagesFolder);
   const shared = withExistingImages(files.shared, folder, (name) =>
     urns.some((urn) => nameOf(urn) === `talos-${name}-build`),

@@ -8,20 +8,19 @@ import { entryOf } from "../../addons/versions/upgrade-rules.ts";
 import { builtInFiles } from "../../catalogue/index.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf } from "../../model/urn.ts";
+import type { StoredResource } from "../../model/stored-resources.ts";
 import type { ExpectedAddon, ExpectedPlatform, ObjectName } from "../../operations/observed/platform/types.ts";
 
-type Resource = ReturnType<NonNullable<Deployed["resources"]>>[number];
 type Listed = { name: string; version: string; delivery: string };
 
 const deliveryBy = (kind: unknown) => deliveries().find(({ chartKind }) => chartKind && chartKind === kind)?.name;
 
 /** @param plans supply what the state lacks: the objects that only Git manages, and which add-ons are base add-ons */
 export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[] = []): ExpectedPlatform {
-  const resources = deployed.resources?.() ?? [];
+  const { resources } = deployed;
   const [cluster = ""] = deployed.clusterNames;
   const byAddon = Map.groupBy(
-    resources.filter(({ urn, name }) => isPartOf(urn, types.platformAddons) && name.startsWith(`${cluster}-`)),
+    resources.within(types.platformAddons).where(({ name }) => name.startsWith(`${cluster}-`)),
     (resource) => addonOf(resource, cluster),
   );
   const listed = new Map(((deployed.outputs?.().addons ?? []) as Listed[]).map((each) => [each.name, each]));
@@ -38,10 +37,8 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
       ? { ...planned, chart, plannedVersion: plan.chart?.version }
       : { ...stored, chart, isBase: planned.isBase, workloads: chart && planned.workloads };
   });
-  const services = resources
-    .filter(
-      ({ urn, outputs }) => isPartOf(urn, types.downstreamClusters) && /^(apps|batch)\//.test(`${outputs.apiVersion}`),
-    )
+  const services = [...resources.within(types.downstreamClusters)]
+    .filter(({ outputs }) => /^(apps|batch)\//.test(`${outputs.apiVersion}`))
     .flatMap(objectsOf);
   if (services.length > 0)
     addons.push({ name: "downstream-services", delivery: "direct", objects: services, isBuiltIn: true });
@@ -52,7 +49,12 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
   };
 }
 
-function storedAddon(name: string, listed: Listed | undefined, own: Resource[], deployed: Deployed): ExpectedAddon {
+function storedAddon(
+  name: string,
+  listed: Listed | undefined,
+  own: StoredResource[],
+  deployed: Deployed,
+): ExpectedAddon {
   const release = own.find(isRelease)?.outputs;
   const handed = own.find((each) => each.name.endsWith(`-${name}-${kindOf(each)}`) && deliveryBy(each.outputs.kind));
   const delivery = release ? "direct" : (deliveryBy(handed?.outputs.kind) ?? listed?.delivery ?? "direct");
@@ -90,22 +92,22 @@ function renderedWorkloads(resourceNames: unknown): Workload[] {
 }
 
 /** Returns the add-on that a resource's name refers to; empty for namespaces, Secrets and non-Kubernetes resources. */
-function addonOf(resource: Resource, cluster: string): string {
+function addonOf(resource: StoredResource, cluster: string): string {
   const [object] = objectsOf(resource);
   if (!isRelease(resource) && (!object || ["Namespace", "Secret"].includes(object.kind))) return "";
   return addonOfResource(cluster, resource.name, { kind: object?.kind, ...object?.metadata }) ?? "";
 }
 
-function objectsOf({ outputs }: Resource): ObjectName[] {
+function objectsOf({ outputs }: StoredResource): ObjectName[] {
   const { apiVersion, kind, metadata } = outputs as Partial<ObjectName>;
   if (typeof apiVersion !== "string" || !kind || !metadata?.name) return [];
   return [{ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace } }];
 }
 
-function kindOf({ outputs }: Resource): string {
+function kindOf({ outputs }: StoredResource): string {
   return `${outputs.kind}`.toLowerCase();
 }
 
-function isRelease({ type }: Resource): boolean {
+function isRelease({ type }: StoredResource): boolean {
   return type === types.helmRelease;
 }

@@ -1,11 +1,12 @@
-import { readState, type State } from "../../operations/hooks/read-state.ts";
+import { StoredResources } from "../../model/stored-resources.ts";
+import { readState } from "../../operations/hooks/read-state.ts";
 
 /** Returns the state of another stack; empty if the stack does not exist. */
-export async function readStateOf(stack: string): Promise<State> {
+export async function readStateOf(stack: string): Promise<StoredResources> {
   try {
     return await readState(stack);
   } catch (error) {
-    if (/unknown stack|no stack named/.test(String(error))) return {};
+    if (/unknown stack|no stack named/.test(String(error))) return StoredResources.none;
     throw error;
   }
 }

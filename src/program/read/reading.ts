@@ -1,9 +1,9 @@
 /**
  * The steps with which an optional feature, such as backups, reads a Pulumi state and the cluster that it describes.
  */
-import type { StoredResource } from "../../../components/talos-cluster/deployed-cluster.ts";
 import { featureParts } from "../../features.ts";
 import type { Deployed } from "../../model/facts.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import type { RemainingOptions } from "../../operations/pending-settings/checks.ts";
 import type { Remaining } from "../../operations/pending-settings/finding.ts";
 import type { Staging } from "../../operations/upgrade/observe-staging.ts";
@@ -12,7 +12,7 @@ import type { ClusterPlan } from "../plan/cluster-plan.ts";
 /** Every command that opens a state loads these steps, so they should import their API clients on demand. */
 export interface Reading {
   /** Returns what the resources and the outputs of a state say about the feature. */
-  deployed?: (resources: readonly StoredResource[], outputs: Record<string, unknown>) => Partial<Deployed>;
+  deployed?: (resources: StoredResources, outputs: Record<string, unknown>) => Partial<Deployed>;
   /** Adds the problems of the feature's clusters to those of a staging cluster, for the add-ons in `changed`. */
   staging?: (staging: Staging, changed: readonly string[]) => Promise<void>;
   /** Returns the settings that are deployed but not in effect in the feature's clusters. Never throws. */

@@ -21,7 +21,7 @@ function notDeployed(): pulumi.RunError {
  */
 export async function requireSharedStack(): Promise<void> {
   const state = isMocked() ? undefined : await observe(() => readStateOf(sharedStack));
-  if (state?.isKnown && Object.keys(state.value).length === 0) throw notDeployed();
+  if (state?.isKnown && state.value.isEmpty) throw notDeployed();
 }
 
 /** Creates the reference to the stack `shared`. A run can only create it once. */

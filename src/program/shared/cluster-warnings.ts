@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/load.ts";
 import { describe } from "../../config/problems.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { problemsOfOthers } from "../plan/plan.ts";
 import { refusedReleases } from "./refused-releases.ts";
 
@@ -9,7 +9,7 @@ import { refusedReleases } from "./refused-releases.ts";
  * Warns about clusters whose stack files no longer match `shared`.
  * The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail.
  */
-export async function warnOfClusters(files: StackFiles, state: State): Promise<void> {
+export async function warnOfClusters(files: StackFiles, state: StoredResources): Promise<void> {
   const problems = problemsOfOthers([], files).map(describe);
   if (problems.length > 0) {
     pulumi.log.warn(

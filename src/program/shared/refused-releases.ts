@@ -7,9 +7,10 @@ import { describe } from "../../config/problems.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
 import { types } from "../../model/resource-types.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { withRunningVersions } from "../../operations/observed/running-release.ts";
 import { versionProblems } from "../plan/guards/upgrades/version-changes.ts";
-import { deployedIn, type State } from "../read/deployed.ts";
+import { deployedIn } from "../read/deployed.ts";
 import { readStateOf } from "../read/read-state.ts";
 
 /**
@@ -17,8 +18,11 @@ import { readStateOf } from "../read/read-state.ts";
  * whose release changes. Those can be encrypted with another key, and are skipped then.
  * @param state of the stack `shared`
  */
-export async function refusedReleases(state: State, { shared, clusters }: StackFiles): Promise<string | undefined> {
-  const { releases } = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
+export async function refusedReleases(
+  state: StoredResources,
+  { shared, clusters }: StackFiles,
+): Promise<string | undefined> {
+  const { releases } = state.outputsOf(types.stack) ?? {};
   const published = (releases ?? {}) as SharedConfig["releases"];
   const affected = Object.entries(clusters).filter(
     ([, { release }]) => !isDeepStrictEqual(versionsOf(published[release]), versionsOf(shared.releases[release])),

@@ -1,7 +1,7 @@
 import { Evpn as Controller } from "@muhlba91/pulumi-proxmoxve/sdn/controller/evpn.js";
 import { Evpn as Zone } from "@muhlba91/pulumi-proxmoxve/sdn/zone/evpn.js";
 import * as pulumi from "@pulumi/pulumi";
-import { type ApiContext, outputsOf } from "../../../components/network/api-resources.ts";
+import type { ApiContext } from "../../../components/network/api-resources.ts";
 import { SdnResources } from "../../../components/network/sdn-resources.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { types } from "../../model/resource-types.ts";
@@ -26,7 +26,7 @@ export function evpnZone(
   const resources = new SdnResources(context, sdn ? [sdn.zone, sdn.controller] : []);
   if (!sdn) return undefined;
   const hosts = Object.keys(proxmox.hosts).sort();
-  const stored = outputsOf(context, types.sdnController, "sdn-controller")?.peers as string[] | undefined;
+  const stored = context.state.outputsOf(types.sdnController, "sdn-controller")?.peers as string[] | undefined;
   const peers = evpnPeers(config, importedPeers ?? stored);
   for (const warning of zoneWarnings(config, peers)) pulumi.log.warn(warning);
 

@@ -4,11 +4,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../addons/delivery/object-names.ts";
 import { probePrefix } from "../../model/guards.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
+import type { StoredResources } from "../../model/stored-resources.ts";
 import { chainOf, fullTypeOf, nameOf } from "../../model/urn.ts";
 import { keyOf } from "../../operations/guards/expected-steps.ts";
 import { resourceHook } from "../../operations/hooks/hooks.ts";
 import { knownInputs } from "../../operations/hooks/plain-inputs.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
 import { allResources } from "../../operations/sdk-patches/all-resources.ts";
 import type { Change } from "./plan.ts";
 
@@ -55,11 +55,11 @@ export class PlannedSteps {
    * because a deletion only calls those that an earlier `up` has stored. Must be called when all resources are
    * registered.
    */
-  findRemoved(state: State): void {
+  findRemoved(state: StoredResources): void {
     const all = allResources();
     for (const resource of all) this.registered.add(keyOf(resource));
     const remote = new Set(all.flatMap(({ type, isRemote }) => (isRemote ? type : [])));
-    const urns = Object.keys(state).filter((urn) => !isOfFamily(fullTypeOf(urn), "pulumi", "orrery"));
+    const urns = state.urns.filter((urn) => !isOfFamily(fullTypeOf(urn), "pulumi", "orrery"));
     const unseen = urns.filter((urn) => !this.registered.has(keyOfUrn(urn)) && !isKeptNamespaceResource(nameOf(urn)));
     this.stored = new Set(urns.map(keyOfUrn));
     this.removed = unseen.filter(

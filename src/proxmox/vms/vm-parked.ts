@@ -16,8 +16,7 @@ export function keepVm(parked: UndeletableVm, context: MachineContext, common: p
   const { name, host, vmId } = parked;
   const { deployed } = context;
   const urns = deployed ? urnsOfNodes(deployed, [name]) : [];
-  const stored = (type: string) =>
-    deployed?.resources?.().find((each) => each.type === type && urns.includes(each.urn));
+  const stored = (type: string) => deployed?.resources.ofType(type).find(({ urn }) => urns.includes(urn));
   // The provider compares the inputs with its own state, unless `ignoreChanges` names each of them.
   const frozen = (type: string) => ({
     ignoreChanges: ["*", ...Object.keys(stored(type)?.outputs ?? {}).filter(isInput)],

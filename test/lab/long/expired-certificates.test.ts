@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { resourcesOf, withResources } from "../../../src/cli/state/format.ts";
+import { resourcesOf, storedIn, withResources } from "../../../src/cli/state/format.ts";
 import { authorityIn, withClient } from "../../../src/cli/state/key-edits.ts";
 import { withValidProviders } from "../../../src/cli/state-repair/expired-providers.ts";
 import { writeNotes } from "../../../src/cli/state-repair/pending-creations.ts";
@@ -120,7 +120,7 @@ describe("a cluster that was left alone for 13 months", () => {
         const stored = await stack.state.read({ showSecrets: true });
         const all = resourcesOf(stored);
         const provider = all.find(({ type }) => type === types.kubernetesProvider);
-        const authority = authorityIn(all, "kubernetes");
+        const authority = authorityIn(storedIn(stored), "kubernetes");
         const reader = issueCertificate(authority, { user: "kim", group: "readers", fromMs: 0, untilMs: 1000 });
         const own = withClient({ ...provider, id: "own" }, authority.crt, { ca: authority.crt, ...reader });
         const state = withResources(stored, [...all, own]);

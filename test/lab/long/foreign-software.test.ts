@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { planAddons } from "../../../src/addons/plan/addon-plan.ts";
-import { resourcesOf } from "../../../src/cli/state/format.ts";
+import { storedIn } from "../../../src/cli/state/format.ts";
 import { readStackFiles } from "../../../src/config/load.ts";
 import { renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
 import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
@@ -112,9 +112,8 @@ describe("an imported cluster that already runs Flux and Longhorn", function () 
 
   it("has nothing to check in an unchanged stack", async () => {
     await site.withEngine("home", async ({ opened }) => {
-      const resources = resourcesOf(opened).map(({ urn, type, outputs = {} }) => ({ urn, type, outputs, name: "" }));
       const plan = planCluster("home", readStackFiles(site.folder));
-      assert.deepEqual(ownershipQuestion(plan, { resources: () => resources }).footprints, []);
+      assert.deepEqual(ownershipQuestion(plan, { resources: storedIn(opened) }).footprints, []);
     });
   });
 });

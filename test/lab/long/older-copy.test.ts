@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { types } from "../../../src/model/resource-types.ts";
 import { serialIn } from "../../../src/model/serial.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { importOf } from "../support/import.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
@@ -32,7 +33,7 @@ describe("an older copy of a cluster's state", function () {
   }
 
   const read = () => readFileSync(file, "utf8");
-  const serial = () => serialIn(JSON.parse(read()).checkpoint.latest.resources);
+  const serial = () => serialIn(StoredResources.of(JSON.parse(read()).checkpoint.latest.resources));
   const setWorkers = (count: number) =>
     site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count } } }));
 
@@ -228,7 +229,7 @@ describe("a state from before the first serial", () => {
       );
       assert.equal(code, 0, output);
       const { checkpoint } = JSON.parse(site.read(`.orrery/lab/state/.pulumi/stacks/orrery/${stack}.json`));
-      assert.equal(serialIn(checkpoint.latest.resources), 0);
+      assert.equal(serialIn(StoredResources.of(checkpoint.latest.resources)), 0);
     }
   });
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { plainDisplay } from "../../../src/cli/progress/display.ts";
-import { resourcesOf } from "../../../src/cli/state/format.ts";
+import { storedIn } from "../../../src/cli/state/format.ts";
 import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { storedCheckout } from "../../../src/model/checkout.ts";
 import { git } from "../../support/dated-git.ts";
@@ -143,7 +143,7 @@ describe("a site that a team deploys from Git", () => {
       };
       assert.equal((await run("up luna --only", { display }).finally(() => inGit("checkout ."))).failure, undefined);
       await site.withEngine("luna", async ({ opened }) =>
-        assert.equal(storedCheckout(resourcesOf(opened)).content.files["Pulumi.luna.yaml"].version, deployed),
+        assert.equal(storedCheckout(storedIn(opened)).content.files["Pulumi.luna.yaml"].version, deployed),
       );
     });
 
@@ -166,7 +166,7 @@ describe("a site that a team deploys from Git", () => {
   it("refuses an older Orrery, until the user has gone back on purpose", async () => {
     await site.withEngine("shared", async (stack) => {
       await stack.state.edit((state) => {
-        storedCheckout(resourcesOf(state)).version = "99.0.0";
+        storedCheckout(storedIn(state)).version = "99.0.0";
         return state;
       });
     });

@@ -1,5 +1,5 @@
 import { runCli } from "../../../src/cli/backend/cli.ts";
-import type { DeploymentResource } from "../../../src/cli/state/format.ts";
+import { type DeploymentResource, storedIn } from "../../../src/cli/state/format.ts";
 import { authorityIn, withClient } from "../../../src/cli/state/key-edits.ts";
 import { issueCertificate } from "../../../src/operations/certificates/client-certificate.ts";
 import { runInLab } from "./lab-command.ts";
@@ -9,7 +9,7 @@ import type { TestSite } from "./site.ts";
 export async function ageCertificates(stack: string, work: string, env: Record<string, string> = {}): Promise<void> {
   const state = JSON.parse(await runCli(["stack", "export", "--show-secrets", "--stack", stack], work, env));
   for (const api of ["talos", "kubernetes"] as const) {
-    const { crt: ca, key } = authorityIn(state.deployment.resources, api);
+    const { crt: ca, key } = authorityIn(storedIn(state), api);
     const group = api === "talos" ? "os:admin" : "system:masters";
     const [fromMs, untilMs] = [Date.now() - 395 * 86_400_000, Date.now() - 30 * 86_400_000];
     const credentials = { ca, ...issueCertificate({ crt: ca, key }, { user: "admin", group, fromMs, untilMs }) };

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../../src/model/facts.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { type MockedOutputs, type Registered, resolved, runMocked } from "../../support/mocks.ts";
+import { stateOf } from "../../support/stored-state.ts";
 import { wiredCluster } from "../../support/wired.ts";
 import { clusterConfig, clusterFacts, home, shared } from "../talos/fixtures.ts";
 
@@ -126,7 +128,14 @@ describe("TalosCluster", () => {
   // In the month before they expire, the provider 0.8.1 plans to renew them.
   it("previews with the current kubeconfig, because a renewed one is unknown", async () => {
     const current = { talosconfig: () => "current talosconfig", kubeconfig: () => "current kubeconfig" };
-    const deployed: Deployed = { nodes: new Map(), clusterNames: ["sol"], hasSecrets: true, urns: [], ...current };
+    const deployed: Deployed = {
+      nodes: new Map(),
+      clusterNames: ["sol"],
+      hasSecrets: true,
+      urns: [],
+      resources: StoredResources.none,
+      ...current,
+    };
     const { result } = await mocked({}, { deployed });
     // A new control plane changes the talosconfig, which a preview must show.
     assert.equal(await resolved(result.talosconfig), "talosconfig-secret");
@@ -210,7 +219,7 @@ describe("TalosCluster", () => {
   it("does not restart installed VMs to change their first addresses, because they would start with the old gateway", async () => {
     const ignored = async (state: object) => {
       const nodes = new Map([["solwk01", { vmId: 101_021, ...state }]]);
-      const deployed = { nodes, clusterNames: ["sol"], hasSecrets: true, urns: [] };
+      const deployed = { nodes, clusterNames: ["sol"], hasSecrets: true, urns: [], resources: StoredResources.none };
       return named((await mocked({}, { deployed })).of(types.vm), "solwk01").ignoreChanges;
     };
     const installed = [
@@ -307,7 +316,7 @@ describe("TalosCluster", () => {
   it("does not restart an existing VM for the firmware of its PCI devices", async () => {
     const hostpcis = [{ device: "hostpci0", mapping: "hba", rombar: false }];
     const urn = `urn:pulumi:sol::orrery::orrery:index:TalosCluster$${types.vm}::solwk01`;
-    const deployed = deployedIn({ [urn]: { type: types.vm, outputs: { vmId: 101_021, hostpcis } } });
+    const deployed = deployedIn(stateOf({ [urn]: { type: types.vm, outputs: { vmId: 101_021, hostpcis } } }));
     const { of } = await mocked({ overrides: { solwk01: { pciDevices: ["hba", "igpu"] } } }, { deployed });
     assert.deepEqual(named(of(types.vm), "solwk01").inputs.hostpcis, [
       { device: "hostpci0", mapping: "hba", pcie: true },

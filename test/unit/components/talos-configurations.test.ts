@@ -6,6 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { openContents } from "../../../src/lab/talos/contents.ts";
 import { generateSecrets, type MachineSecrets } from "../../../src/lab/talos/generate.ts";
 import type { Deployed } from "../../../src/model/facts.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { mainDocumentOf } from "../../../src/talos/config/configuration-diff.ts";
 import { currentForm } from "../../../src/talos/config/patches/patch-forms.ts";
 import { sha256 } from "../../../src/util/checksums.ts";
@@ -27,7 +28,9 @@ describe("the configurations of a TalosCluster with Talos 1.14", () => {
     assert.ok(plan);
     const facts = { ...plan.facts, configurationVersion: state?.form };
     const nodes = new Map([["solcp01", { vmId: 101011, configurationHash: sha256(state?.applied ?? "") }]]);
-    const deployed = state && ({ ...state, nodes, hasSecrets: true, clusterNames: [], urns: [] } as Deployed);
+    const deployed =
+      state &&
+      ({ ...state, nodes, hasSecrets: true, clusterNames: [], urns: [], resources: StoredResources.none } as Deployed);
     const image = { schematic: "abc", installer: "installer:v1.14.1", fileIds: { pve01: "files:iso/talos.iso" } };
     const { resources } = await runMocked(
       () => wiredCluster("sol", { ...plan, facts, image, deployed }),
@@ -73,7 +76,13 @@ describe("a changed node whose record names the form of its patches", () => {
   it("has its configuration generated once", async () => {
     const { plan = assert.fail() } = planned({});
     const node = { vmId: 101011, configurationHash: sha256("before"), patchForm: { name: currentForm } };
-    const deployed = { nodes: new Map([["solcp01", node]]), hasSecrets: true, clusterNames: [], urns: [] };
+    const deployed = {
+      nodes: new Map([["solcp01", node]]),
+      hasSecrets: true,
+      clusterNames: [],
+      urns: [],
+      resources: StoredResources.none,
+    };
     const image = { schematic: "abc", installer: "installer:v1.13.9", fileIds: { pve01: "files:iso/talos.iso" } };
     let runs = 0;
     await runMocked(

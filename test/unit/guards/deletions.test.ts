@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { keepHook } from "../../../src/addons/delivery/deletion-hook.ts";
+import { storedIn } from "../../../src/cli/state/format.ts";
 import {
   withDeletion,
   withoutKeys,
@@ -120,7 +121,7 @@ describe("code that deletes", () => {
     assert.doesNotMatch(JSON.stringify(dropped), /old\./);
     dropped.deployment.resources.push(secrets);
     assert.equal(withoutKeys(dropped), dropped);
-    const { step, passwords } = revealed(earlierKeysIn(withRenewalFinished(dropped).deployment.resources));
+    const { step, passwords } = revealed(earlierKeysIn(storedIn(withRenewalFinished(dropped))));
     assert.deepEqual([step, passwords], [undefined, [identityIn(machineSecrets, "").password]]);
   });
 

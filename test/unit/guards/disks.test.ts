@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { checkUp } from "../../support/plan-guards.ts";
@@ -16,7 +17,7 @@ describe("the guards of disks", () => {
   function up(deployed: object): Promise<void> {
     const plan = planOf();
     plan.addons = plan.addons.filter(({ name }) => name === "openebs");
-    return withHooks(() => checkUp(plan, { ...deployedIn({}), ...deployed }));
+    return withHooks(() => checkUp(plan, { ...deployedIn(StoredResources.none), ...deployed }));
   }
 
   testGuard("install-disks", /would erase \/dev\/sda/, async (isHarmful) => {

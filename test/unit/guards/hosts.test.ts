@@ -1,6 +1,7 @@
 import { mock } from "node:test";
 import { deployedOf } from "../../../src/cli/state/deployed.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { checkedPlan } from "../../../src/program/cluster/plan-and-check.ts";
 import { readStackInputs } from "../../../src/program/cluster/stack-inputs.ts";
@@ -43,13 +44,12 @@ describe("the guards against the wrong hosts and VMs", () => {
 
   testGuard("endpoints", /the endpoint of c has no host with this name/, async (isHarmful) => {
     if (isHarmful) answeringHost = "other";
-    await runMocked(() => connectGroups(sharedWith({ c: { endpoint } }), {}));
+    await runMocked(() => connectGroups(sharedWith({ c: { endpoint } }), StoredResources.none));
   });
 
   testGuard("former-endpoints", /still has the VMs of xwk01/, async (isHarmful) => {
-    await formerGroup({ name: "proxmox-c", hosts: ["c"], endpoint }, sharedWith({ a: {} }), [
-      vmOn(isHarmful ? "c" : "a"),
-    ]);
+    const state = StoredResources.of([vmOn(isHarmful ? "c" : "a")]);
+    await formerGroup({ name: "proxmox-c", hosts: ["c"], endpoint }, sharedWith({ a: {} }), state);
   });
 
   testGuard("misread-vms", /mistaken VM 100/, (isHarmful) =>

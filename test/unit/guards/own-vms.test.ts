@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { CustomResource, output, type ResourceHook, runtime } from "@pulumi/pulumi";
 import { deployedOf } from "../../../src/cli/state/deployed.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { OwnVms } from "../../../src/operations/nodes/vms/own-vms.ts";
 import { ownDisksOf, recordsAfterSuccess, recordsAtStart } from "../../../src/operations/observed/vm-records.ts";
@@ -387,15 +388,15 @@ describe("the records of a stack's VMs", () => {
 
   it("give way to the disks in the state for a template that has none", () => {
     const of = (type: string, name: string, size: number) => ({
+      urn: urnOf({ project: "orrery", stack: "x" }, [type], name),
       type,
-      name,
       outputs: { disks: [{ interface: "scsi0", size }] },
     });
-    const resources = () => [
+    const resources = StoredResources.of([
       of(types.firewallRules, "template", 1),
       of(types.vm, "other", 2),
       of(types.vm, "template", 3),
-    ];
+    ]);
     const sizesOf = (name: string) =>
       ownDisksOf({ nodes: new Map(), resources, vmRecords: { vms: {} } }, name).map(({ sizeGiB }) => sizeGiB);
     assert.deepEqual([sizesOf("template"), sizesOf("new")], [[3], []]);

@@ -4,6 +4,7 @@ import { keepEarlierKeys } from "../../../src/features/backups/guards/earlier-ke
 import { checkRetiredKeys } from "../../../src/features/backups/guards/retired-keys.ts";
 import { stepVariable } from "../../../src/model/ci-step.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { rehearsalVariable } from "../../../src/operations/snapshots/rehearsal.ts";
 import { lossFinding } from "../../../src/program/guards/charts/release-refusals.ts";
@@ -13,6 +14,7 @@ import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { chartChecksWith, checkUp } from "../../support/plan-guards.ts";
+import { stateWithObjects } from "../../support/stored-state.ts";
 import { replyTo, restoreNetwork } from "../addons/charts/server.ts";
 import { planOf, service, stateOf } from "../program/guards/references/site.ts";
 import { check, deploy, machine, sharedWith } from "../program/plan/images/site.ts";
@@ -148,7 +150,7 @@ describe("the guards of a cluster's plan", () => {
     replies.set(/get applications/, { kind: "List", items });
     const state = {
       kubeconfig: () => "current-context: x",
-      resources: () => items.map((outputs) => ({ urn: "", type: "", outputs })),
+      resources: stateWithObjects(items),
     };
     return up({ before, next: settingsWith(isHarmful ? "next" : "main"), addon: "argocd", state });
   });
@@ -276,7 +278,7 @@ describe("the guards of a cluster's plan", () => {
 
   function rookFrom(version: string): object {
     const outputs = { name: "rook-ceph", namespace: "rook-ceph", version };
-    const { resources, chartOf } = deployedIn({ [rook]: { type: types.helmRelease, outputs } });
+    const { resources, chartOf } = deployedIn(StoredResources.of([{ urn: rook, type: types.helmRelease, outputs }]));
     return {
       next: { addons: { "rook-ceph": { chart: { version: "v1.19.0" } } } },
       addon: "rook-ceph",
@@ -410,7 +412,8 @@ describe("the guards of a cluster's plan", () => {
 
   testGuard("unfinished-keys", /is getting new keys/, (isHarmful) => {
     const record = { type: types.earlierKeys, outputs: { step: isHarmful ? "deleting" : undefined, passwords: [] } };
-    return withHooks(() => keepEarlierKeys("x", { deployed: { resources: () => [record] }, mode: { kind: "up" } }));
+    const resources = StoredResources.of([{ ...record, urn: `urn:pulumi:x::orrery::${record.type}::earlier-keys` }]);
+    return withHooks(() => keepEarlierKeys("x", { deployed: { resources }, mode: { kind: "up" } }));
   });
 
   testGuard("retired-key", /has the retired key age1old/, (isHarmful) =>

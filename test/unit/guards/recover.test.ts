@@ -12,6 +12,7 @@ import { journalFor, withBackups } from "../../../src/features/backups/cli/recov
 import { machinesVerdict } from "../../../src/features/backups/cli/recover/rehearsal.ts";
 import { fitVerdicts } from "../../../src/features/backups/cli/recover/stack-file-checks.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { storedCluster } from "../../../src/operations/observed/stored-state.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
@@ -28,7 +29,7 @@ describe("the decisions of recover", () => {
     stack: { name: "x", engine: { settings: {} } },
     state: {},
     outputs: {},
-    deployed: deployedIn({}),
+    deployed: deployedIn(StoredResources.none),
     stored: { nodes: [{ name: "xcp01", vmId: 50_011 }] },
     running: async () => ({}),
     kubeconfig: async () => "kubeconfig",
@@ -125,11 +126,12 @@ describe("the decisions of recover", () => {
     testGuard("new-keys-protected", /it is protected/, (protect) => renew({ settings: { protect } }));
     it("take `protect` from the state if a component has the option", async () => {
       const resources = [{ urn: "guard", type: types.deletionGuard, protect: true, outputs: {} }];
+      const state = { deployment: { resources } };
       // The stack file had `protect`, and no longer has it.
-      await renew({ clusterState: { state: { deployment: { resources } } } });
+      await renew({ clusterState: { state, deployed: deployedOf(state) } });
       resources[0].outputs = { protectedByComponent: true };
       await assert.rejects(
-        renew({ clusterState: { state: { deployment: { resources } } } }),
+        renew({ clusterState: { state, deployed: deployedOf(state) } }),
         /in your program, and run `up`/,
       );
     });

@@ -1,5 +1,6 @@
 import { downstreamData } from "../../../src/addons/plan/lost-volumes.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { checkCluster } from "../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
@@ -85,6 +86,6 @@ describe("the guards of a deployed cluster's settings", () => {
     const proxmox = { url: "https://pve.example.net:8006", controlPlaneNames: isHarmful ? "machine" : "vm" };
     const files = managementSite({ proxmox });
     const published = { releases: files.shared.releases, images: {} };
-    return checkCluster("sol", files, { published, deployed: deployedIn({}) }).problems;
+    return checkCluster("sol", files, { published, deployed: deployedIn(StoredResources.none) }).problems;
   });
 });

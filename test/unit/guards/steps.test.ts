@@ -15,6 +15,7 @@ import { gitHooks } from "../../../src/features/gitops/delivery/left-in-git.ts";
 import { serveHttp } from "../../../src/lab/loopback.ts";
 import { engineCommandOf } from "../../../src/model/engine-command.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../src/model/urn.ts";
 import { stopsRun } from "../../../src/model/verdict.ts";
 import { fixedSecretsHook } from "../../../src/operations/addons/fixed-secrets.ts";
@@ -34,6 +35,7 @@ import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { apiWith, callHook, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { resolved, runMocked } from "../../support/mocks.ts";
 import { alone } from "../../support/plain-operations.ts";
+import { stateOf } from "../../support/stored-state.ts";
 import { vmGates } from "../../support/vm-gates.ts";
 import { wiredNetwork } from "../../support/wired.ts";
 import { check, deploy } from "../program/plan/images/site.ts";
@@ -79,7 +81,7 @@ describe("the guards of single steps", () => {
     });
 
     testGuard("secrets", /cannot be replaced/, (isHarmful) =>
-      callHook(() => keepSecrets("x", isHarmful ? deploy({}) : deployedIn({}))),
+      callHook(() => keepSecrets("x", isHarmful ? deploy({}) : deployedIn(StoredResources.none))),
     );
     testGuard("secrets", /missing from the state/, (isHarmful) =>
       callHook(() => keepSecrets("x", { nodes: new Map([["xcp01", isHarmful ? { address: "192.168.1.11" } : {}]]) })),
@@ -110,7 +112,7 @@ describe("the guards of single steps", () => {
 
     testGuard("partial-creation", /cannot be created in part/, (isHarmful) =>
       runMocked(() =>
-        checkFlags("x", {}, {}, engineCommandOf(["up", ...(isHarmful ? ["--target", "**::xcp01"] : [])])),
+        checkFlags("x", stateOf(), {}, engineCommandOf(["up", ...(isHarmful ? ["--target", "**::xcp01"] : [])])),
       ),
     );
 
@@ -174,7 +176,7 @@ describe("the guards of single steps", () => {
   });
 
   describe("in Proxmox VE", () => {
-    const context = (api: object, deployed = stackWith()) => ({ api: apiWith(api), state: {}, deployed });
+    const context = (api: object, deployed = stackWith()) => ({ api: apiWith(api), state: stateOf(), deployed });
     const vnet = { kind: "vnet", id: "vnet50", values: { zone: "evpn", tag: "10050" } };
 
     testGuard("record-replacement", /sdn cannot be replaced/, (isHarmful) => {
@@ -196,10 +198,10 @@ describe("the guards of single steps", () => {
     testGuard("proxmox-objects", /VNet vnet50, because it is used by VM 50011/, (isHarmful) => {
       const settings = (value: object) => ({ environment: { ORRERY_SETTINGS: JSON.stringify(value) } });
       // Another guest has the ID of a node that this destroy has passed.
-      const state = {
+      const state = stateOf({
         [urn("vnet", types.localCommand)]: { type: types.localCommand, outputs: settings(vnet) },
         [urn("xcp01", types.talosCluster, types.vm)]: { type: types.vm, outputs: { vmId: 50_011 } },
-      };
+      });
       const api = {
         vnets: [{ vnet: "vnet50", ...vnet.values }],
         resources: [{ type: "qemu", vmid: 50_011, node: "pve" }],
@@ -218,7 +220,7 @@ describe("the guards of single steps", () => {
     testGuard("boot-images", /is in a drive of VM 200/, (isHarmful) => {
       const file = urn("image", types.talosImage, types.downloadedFile);
       const outputs = { nodeName: "pve", datastoreId: "local", fileName: "talos.iso" };
-      const state = { [file]: { type: types.downloadedFile, outputs } };
+      const state = stateOf({ [file]: { type: types.downloadedFile, outputs } });
       const api = {
         content: [{ volid: "local:iso/talos.iso" }],
         resources: [{ type: "qemu", vmid: 200, node: "pve" }],
@@ -355,7 +357,7 @@ describe("the guards of single steps", () => {
       await withHooks((watch) => {
         const secrets = { [backupSecretKey]: pulumi.output("secret") };
         guardEmptyData(
-          { ...plan, mode: { kind: "up" }, secrets, deployed: {}, deployedStack: stackWith() },
+          { ...plan, mode: { kind: "up" }, secrets, deployed: { resources: stateOf() }, deployedStack: stackWith() },
           kubeconfig,
         );
         watch();

@@ -3,6 +3,7 @@ import type { Deployed } from "../../../src/model/facts.ts";
 import { types } from "../../../src/model/resource-types.ts";
 import { configurationFindings } from "../../../src/operations/pending-settings/machine-configuration.ts";
 import { sha256 } from "../../../src/util/checksums.ts";
+import { stateOf } from "../../support/stored-state.ts";
 import { deploy } from "../program/plan/images/site.ts";
 
 describe("the machine configuration that a node runs", () => {
@@ -14,8 +15,9 @@ describe("the machine configuration that a node runs", () => {
   async function reasons(configuration: string, stored: unknown, more: Partial<Deployed> = {}, wanted?: string) {
     const deployed = deploy({});
     const nodes = new Map([[node.name, { ...deployed.nodes.get(node.name), configurationHash: sha256(applied) }]]);
+    const type = types.configurationApply;
     const inputs = { machineConfigurationInputWo: stored };
-    const resources = () => [{ urn: "", name: node.name, type: types.configurationApply, inputs, outputs: {} }];
+    const resources = stateOf({ [`urn:pulumi:x::orrery::${type}::${node.name}`]: { type, inputs } });
     const state = { ...deployed, nodes, resources, ...more };
     const found = await configurationFindings(
       "x",
@@ -47,7 +49,7 @@ describe("the machine configuration that a node runs", () => {
     assert.equal(await reasons(`# edited\n${applied}`, applied), "");
     assert.equal(await reasons(text("", "1.36.8"), applied), "");
     assert.equal(await reasons(text(), applied, { upgradingTo: deploy({}).release }), "");
-    const resources = () => [{ urn: "", name: "rotation", type: types.rotation, outputs: {} }];
+    const resources = stateOf({ rotation: { type: types.rotation } });
     assert.equal(await reasons(text(), applied, { resources }), "");
   });
 });

@@ -11,6 +11,7 @@ import { findStrayVms } from "../../../src/features/hosts/operations/stray-vms.t
 import { serveHttp } from "../../../src/lab/loopback.ts";
 import { managementIdOf } from "../../../src/model/reserved-vm-ids.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { formerGroup } from "../../../src/program/proxmox-groups.ts";
 import { checkCopy } from "../../../src/program/read/guests.ts";
 import { ProxmoxApi } from "../../../src/proxmox/api.ts";
@@ -76,7 +77,7 @@ describe("operations with several endpoints", () => {
   for (const failing of ["/cluster/resources", "/status/current"]) {
     it(`do not move a VM with high availability if ${failing} fails`, async () => {
       const api = vms.api.of("b");
-      const call = (method, path) => (path.includes(failing) ? assert.fail("timeout") : api.call(method, path));
+      const call = async (method, path) => (path.includes(failing) ? assert.fail("timeout") : api.call(method, path));
       await assert.rejects(new HaMembership({ call }).keep(vmId, "b"), /timeout/);
     });
   }
@@ -124,7 +125,8 @@ describe("operations with several endpoints", () => {
         urn: `urn:pulumi:x::orrery::${type}::${name}${suffix}`,
         outputs: { name: "stick" },
       }));
-    const join = (left) => formerGroup({ name: "proxmox", hosts: ["a"] }, { proxmox: { hosts: { a: {} } } }, left);
+    const join = (left) =>
+      formerGroup({ name: "proxmox", hosts: ["a"] }, { proxmox: { hosts: { a: {} } } }, StoredResources.of(left));
     for (const own of resources("")) await assert.rejects(join([own]), /forget-host a/);
     await join(resources("-b"));
   });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { outputsIn } from "../../../src/cli/state/format.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { isPartOf, urnOf, withoutCluster } from "../../../src/model/urn.ts";
 import { planCluster, readSite } from "../../../src/program/plan/plan.ts";
 import { isEmpty } from "../../../src/program/read/deployed.ts";
@@ -31,7 +32,7 @@ describe("the component Cluster", () => {
   });
 
   it("does not make the state of a refused run look like that of an interrupted one", () => {
-    assert.ok(isEmpty({ [urn(types.cluster)]: { type: types.cluster, outputs: {} } }));
+    assert.ok(isEmpty(StoredResources.of([{ urn: urn(types.cluster), type: types.cluster }])));
   });
 
   it("has credentials in a state of version 1.0", () => {

@@ -5,6 +5,7 @@ import { renderedAccess } from "../../../src/features/downstream/infrastructure/
 import { labels } from "../../../src/features/downstream/infrastructure/cluster-api-access.ts";
 import { repositoryObjects } from "../../../src/features/downstream/resources/cluster-plan.ts";
 import type { Decision } from "../../../src/model/decisions.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { hostDecisions } from "../../../src/program/guards/proxmox/host-decisions.ts";
 import type { ClusterPlan, Existing } from "../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
@@ -74,7 +75,7 @@ function renderedBy(plan: ClusterPlan, isEarlier = false): Existing {
 
 const running = (more = {}): Existing => ({
   deployed: {
-    ...deployedIn({}),
+    ...deployedIn(StoredResources.none),
     nodes: new Map([["xcp01", { role: "controlplane", address: "fd00:50::11" }]]),
     ...more,
   },
@@ -225,8 +226,11 @@ export const decisionCases: DecisionCase[] = [
     source: `${guards}/storage/csi-vm-id.ts`,
     risk: /has the VM ID 9999/,
     cluster: { addons: csi },
-    existing: () => ({ deployed: deployedIn({}), guests: [{ kind: "VM", vmId: 9999, name: "a", host: "pve01" }] }),
-    byHand: { existing: { deployed: deployedIn({}), guests: [] } },
+    existing: () => ({
+      deployed: deployedIn(StoredResources.none),
+      guests: [{ kind: "VM", vmId: 9999, name: "a", host: "pve01" }],
+    }),
+    byHand: { existing: { deployed: deployedIn(StoredResources.none), guests: [] } },
   },
   {
     source: `${guards}/addons/login-readers.ts`,
@@ -237,7 +241,7 @@ export const decisionCases: DecisionCase[] = [
     },
     existing: (planOf) => ({
       deployed: {
-        ...deployedIn({}),
+        ...deployedIn(StoredResources.none),
         release: { ...planOf({}).facts.release, name: "stable" },
         outputs: () => ({ addons: [{ name: "argocd" }] }),
       },
@@ -318,7 +322,12 @@ export const decisionCases: DecisionCase[] = [
     proxmox: threeHosts,
     existing: (planOf) => {
       const { addons } = planOf({ cluster: { ...cephNodes, spreadDataOver: "nodes" }, proxmox: threeHosts });
-      return { deployed: { ...deployedIn({}), chartOf: (addon) => addons.find(({ name }) => name === addon) } };
+      return {
+        deployed: {
+          ...deployedIn(StoredResources.none),
+          chartOf: (addon) => addons.find(({ name }) => name === addon),
+        },
+      };
     },
   },
   {

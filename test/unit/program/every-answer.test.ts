@@ -9,6 +9,7 @@ import { aboutStack } from "../../../src/config/hint-context.ts";
 import { readStackFiles } from "../../../src/config/load.ts";
 import { overridesIn } from "../../../src/config/overrides.ts";
 import { type Decision, describeDecisions } from "../../../src/model/decisions.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { riskKindOf } from "../../../src/program/plan/guards/risk-keys.ts";
 import { type Existing, planCluster } from "../../../src/program/plan/plan.ts";
 import { program, SiteMocks } from "../../../src/program/public.ts";
@@ -68,7 +69,7 @@ describe("every answer of every decision", function () {
           write(files);
           return plan();
         };
-        let existing = each.existing?.(planOf) ?? { deployed: deployedIn({}) };
+        let existing = each.existing?.(planOf) ?? { deployed: deployedIn(StoredResources.none) };
         write(each);
         const decisions = await open(each, existing);
         assert.match(decisions.map(({ risk }) => risk).join("\n"), each.risk);

@@ -4,12 +4,13 @@ import { upgradedData } from "../../../src/features/backups/guards/upgraded-data
 import { renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
 import { backUpBeforeRender } from "../../../src/features/gitops/cli/render/upgrade-backups.ts";
 import { repositoryPart } from "../../../src/features/gitops/plan/git-repository.ts";
-import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { checkChartSteps } from "../../../src/program/guards/charts/chart-steps.ts";
 import { irreversibleSteps } from "../../../src/program/guards/upgrades/irreversible-steps.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 import { problemIn } from "../../support/findings.ts";
+import { stateWithObjects } from "../../support/stored-state.ts";
 
 describe("the images of servers with data", () => {
   const site = defaultsSite();
@@ -97,10 +98,9 @@ describe("the images of servers with data", () => {
   it("are only downgraded by `up` if the release names the tag", async () => {
     cluster("direct");
     site.release({ defaults: "v1.5" });
-    const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:apps/v1:Deployment::a`;
-    const resources = objects().map((outputs) => ({ urn, type: "", outputs }));
+    const resources = stateWithObjects(objects());
     const refusal = () =>
-      checkChartSteps("a", site.plan("a"), { ...deployedIn({}), resources: () => resources }).then(problemIn);
+      checkChartSteps("a", site.plan("a"), { ...deployedIn(StoredResources.none), resources }).then(problemIn);
     assert.equal(await refusal(), undefined);
     site.release({ defaults: "v1.4" });
     assert.match(await refusal(), downgrades);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { compareVersions } from "../../../src/config/compatibility.ts";
 import { readStackFiles } from "../../../src/config/load.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { earlierVersionsOfStaging } from "../../../src/program/charts/earlier-versions.compat.ts";
 import { keptDefaults, siteDefaults } from "../../../src/program/charts/kept-defaults.ts";
 import { startedDefaults } from "../../../src/program/charts/started-defaults.ts";
@@ -10,6 +11,7 @@ import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { holdRelease } from "../../../src/program/staging/hold-release.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 import { problemIn } from "../../support/findings.ts";
+import { stateWithObjects } from "../../support/stored-state.ts";
 
 describe("the defaults of a cluster", () => {
   const site = defaultsSite();
@@ -24,16 +26,23 @@ describe("the defaults of a cluster", () => {
 
   it("are the newest in a new cluster, even in an old site", () => {
     for (const outputs of [undefined, { releases: {} }])
-      assert.ok(isRaised(istio("a", { published: published(outputs), deployed: deployedIn({}) })));
+      assert.ok(isRaised(istio("a", { published: published(outputs), deployed: deployedIn(StoredResources.none) })));
   });
 
   it("stay those with which a failed first `up` has begun", () => {
     const begun = (outputs: object) => {
-      const resources = () => [{ urn: "", type: types.platformAddons, outputs }];
-      return { published: published({ releases: {} }), deployed: { ...deployedIn({}), resources } };
+      const resources = StoredResources.of([{ urn: "", type: types.platformAddons, outputs }]);
+      return { published: published({ releases: {} }), deployed: { ...deployedIn(StoredResources.none), resources } };
     };
-    const { facts } = site.plan("a", { published: published({ releases: {} }), deployed: deployedIn({}) });
-    assert.ok(isRaised(istio("a", begun({ startedDefaults: startedDefaults(facts, deployedIn({}), "v1.4") }))));
+    const { facts } = site.plan("a", {
+      published: published({ releases: {} }),
+      deployed: deployedIn(StoredResources.none),
+    });
+    assert.ok(
+      isRaised(
+        istio("a", begun({ startedDefaults: startedDefaults(facts, deployedIn(StoredResources.none), "v1.4") })),
+      ),
+    );
     // Orrery 1.8 gave a new cluster those of its site, and recorded none.
     assert.equal(istio("a", begun({})), "1.29.10");
   });
@@ -41,10 +50,13 @@ describe("the defaults of a cluster", () => {
   it("are not newer in a new production cluster than in staging, even if the release names none", async () => {
     site.up("a");
     site.cluster("b", { addons, after: "a" });
-    const [old, deployed] = [published({ releases: {} }), deployedIn({})];
+    const [old, deployed] = [published({ releases: {} }), deployedIn(StoredResources.none)];
     const held = await holdRelease(site.plan("b").config, old, deployed, async () => site.deployed.get("a"));
     assert.equal(istio("b", { published: held.published, isHeld: true, deployed }), "1.29.10");
-    assert.equal(await holdRelease(site.plan("b").config, old, deployed, async () => deployedIn({})), undefined);
+    assert.equal(
+      await holdRelease(site.plan("b").config, old, deployed, async () => deployedIn(StoredResources.none)),
+      undefined,
+    );
   });
 
   it("are those of 1.4 in a program that plans without a state", () => assert.equal(istio("a"), "1.29.10"));
@@ -109,7 +121,7 @@ describe("the defaults of a cluster", () => {
     site.up("b");
     const startedDefaults = { defaults: "v1.5", imageTags: { openbao: "2.6.7", seaweedfs: "4.98" } };
     const platform = { urn: "", type: types.platformAddons, outputs: { startedDefaults } };
-    const deployed = { ...site.deployed.get("b"), resources: () => [platform] };
+    const deployed = { ...site.deployed.get("b"), resources: StoredResources.of([platform]) };
     deployed.release.published = { fileIds: {} };
     site.release({ ...startedDefaults, kubernetes: "1.35.5" });
     const held = await holdRelease(site.plan("b").config, published(), deployed, () => Promise.reject("down"));
@@ -122,10 +134,9 @@ describe("the defaults of a cluster", () => {
     const refusalAfter = (defaults: string) => {
       site.release({ defaults });
       site.up("a");
-      const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:core/v1:Object::a`;
       const objects = site.plan("a").addons.flatMap((each) => [...each.objectsBefore, ...each.objects]);
       site.release({ defaults: "v1.4" });
-      const resources = () => objects.map((outputs) => ({ urn, outputs }));
+      const resources = stateWithObjects(objects);
       return checkChartSteps("a", site.plan("a"), { ...site.deployed.get("a"), resources }).then(problemIn);
     };
     assert.equal(await refusalAfter("v1.4"), undefined);
@@ -136,7 +147,8 @@ describe("the defaults of a cluster", () => {
     site.release({ defaults: "v1.5" });
     site.up("a");
     const urn = `urn:pulumi:a::orrery::${types.downstreamClusters}$${types.helmRelease}::a`;
-    const resources = () => [{ urn, outputs: { name: "edge-cert-manager", version: "v1.21.1", values: {} } }];
+    const outputs = { name: "edge-cert-manager", version: "v1.21.1", values: {} };
+    const resources = StoredResources.of([{ urn, type: types.helmRelease, outputs }]);
     const config = { ...site.plan("a").config, downstream: { clusters: { edge: {} } } };
     const { earlierVersions } = keptDefaults(config, { ...site.deployed.get("a"), resources });
     assert.deepEqual(earlierVersions?.charts, { "edge/cert-manager": "v1.21.1" });
@@ -147,7 +159,7 @@ describe("the defaults of a cluster", () => {
     site.release({ defaults: "v1.5" });
     site.cluster("b", { addons, after: "a" });
     const hold = () =>
-      holdRelease(site.plan("b").config, published({ releases: {} }), deployedIn({}), async () =>
+      holdRelease(site.plan("b").config, published({ releases: {} }), deployedIn(StoredResources.none), async () =>
         site.deployed.get("a"),
       );
     assert.equal(istio("b", { published: (await hold()).published, isHeld: true }), "1.29.10");
@@ -158,9 +170,10 @@ describe("the defaults of a cluster", () => {
   it("are the site's in a new production cluster while the state of staging cannot be read", async () => {
     site.release({ defaults: "v1.5" });
     site.cluster("b", { addons, after: "a" });
-    const hold = (read) => holdRelease(site.plan("b").config, published({ releases: {} }), deployedIn({}), read);
+    const hold = (read) =>
+      holdRelease(site.plan("b").config, published({ releases: {} }), deployedIn(StoredResources.none), read);
     const held = await hold(() => Promise.reject(new Error("access denied")));
     assert.match(held.reason.text, /defaults v1.4, because the state of cluster a cannot be read: access denied/);
-    assert.equal(await hold(async () => deployedIn({})), undefined);
+    assert.equal(await hold(async () => deployedIn(StoredResources.none)), undefined);
   });
 });

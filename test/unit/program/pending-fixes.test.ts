@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { fixesOutput, pendingFixes } from "../../../src/program/fixes/pending-fixes.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { planLines } from "../../../src/program/summary/plan-text.ts";
@@ -9,7 +10,7 @@ describe("the fixes that a preview shows", () => {
   const site = defaultsSite();
   const shown = (outputs?: object, cacheSeconds = 0) => {
     site.cluster("a", { addons: { coredns: { settings: { cacheSeconds } } } });
-    const deployed = { ...deployedIn({}), outputs: outputs && (() => outputs) };
+    const deployed = { ...deployedIn(StoredResources.none), outputs: outputs && (() => outputs) };
     return pendingFixes(site.plan("a"), deployed).map((text) => text.split(":")[0]);
   };
 

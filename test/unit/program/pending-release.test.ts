@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { repositoryObjects } from "../../../src/features/downstream/resources/cluster-plan.ts";
 import { deployedDownstream } from "../../../src/features/downstream/resources/deployed.ts";
 import { types } from "../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { describeReboots } from "../../../src/operations/upgrade/upgrade-preview.ts";
 import { outputsAfterShared, pendingReleaseWarning } from "../../../src/program/cluster/pending-release.ts";
 import { releaseWarnings } from "../../../src/program/plan/guards/upgrades/version-changes.ts";
@@ -28,7 +29,7 @@ describe("the warning about a release that is not published", () => {
     assert.deepEqual(problems, []);
     const { release, nodes } = plan.facts;
     const deployed = {
-      ...deployedIn({}),
+      ...deployedIn(StoredResources.none),
       release: { ...release, name: "stable", published: published.images.stable },
       nodes: new Map(nodes.map((node) => [node.name, { address: node.addresses[0], role: node.role }])),
       downstream: deployedDownstream(repositoryObjects(plan.downstream)),

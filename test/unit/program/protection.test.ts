@@ -5,6 +5,7 @@ import { types } from "../../../src/model/resource-types.ts";
 import { startRecord } from "../../../src/operations/hooks/preview-record.ts";
 import { Protection } from "../../../src/program/cluster/protection.ts";
 import { logged } from "../../support/logged.ts";
+import { stateOf } from "../../support/stored-state.ts";
 
 describe("the protection of a cluster", () => {
   const protection = (options: object, { inSettings = false } = {}) =>
@@ -61,17 +62,17 @@ describe("the protection of a cluster", () => {
     it(`${isOutdated ? "needs" : "needs no"} \`up\` for its record if ${situation}`, () =>
       withLocalStorage(async () => {
         const { reports } = startRecord();
-        const state = {
+        const state = stateOf({
           vm: { type: types.vm, outputs: {} },
           ...(guard && { guard: { type: types.deletionGuard, outputs: guard } }),
-        };
+        });
         protection({ own: { protect } }).recordAfter(state);
         assert.deepEqual(reports, isOutdated ? [{ report: { kind: "outdated-records" } }] : []);
       }));
   }
 
   it("records the option of a component for the commands that do not run the program", () => {
-    const state = { guard: { type: types.deletionGuard, outputs: {} } } as never;
+    const state = stateOf({ guard: { type: types.deletionGuard, outputs: {} } });
     const [ofNetwork, recorded] = [protection({}), { protectedByComponent: true }];
     ofNetwork.addComponent("Network");
     const all = [ofNetwork, protection({ own: { protect: true } }), protection({}, { inSettings: true })];

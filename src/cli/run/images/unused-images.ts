@@ -2,6 +2,7 @@ import { clusterStacksIn } from "../../../config/load.ts";
 import { observe } from "../../../model/observation.ts";
 import { canKeepRelease } from "../../../program/shared/images.ts";
 import { filesInDrivesOf } from "../../../proxmox/vms/vm-drive.ts";
+import { resourcesOf } from "../../state/format.ts";
 import type { StackRun } from "../stack-run.ts";
 
 /** Reports boot images of former releases that no VM has in its drive, and that no cluster needs for new VMs. */
@@ -21,7 +22,8 @@ export async function unusedImageNotices(run: StackRun, outputs: object, prune: 
       ? Object.values(stack.deployed.release?.published?.fileIds ?? {})
       : [],
   );
-  const resources = stacks.flatMap((stack) => stack?.opened.deployment?.resources ?? []);
+  // A VM that is about to be deleted still has its image.
+  const resources = stacks.flatMap((stack) => resourcesOf(stack?.opened ?? {}));
   // Imported on demand, because it loads the Pulumi SDK.
   const { connect } = await import("../status/json-details.ts");
   const get = await observe(() => connect(run));

@@ -13,7 +13,7 @@ import { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../../cluster-state/expiry.ts";
 import { checkoutVerdicts } from "../../conditions/checkout.ts";
 import type { EngineStack } from "../../engine/engine.ts";
-import { resourcesOf } from "../../state/format.ts";
+import { storedIn } from "../../state/format.ts";
 import { healthOf } from "../../summary/health.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import { summaryOf } from "../../summary/stack-summary.ts";
@@ -84,7 +84,7 @@ async function reportConditions(run: StackRun, stack?: EngineStack, summary?: Cl
 
 /** Reports the Orrery version and the commit that deployed the stack. Returns whether this checkout is older. */
 async function reportCheckout({ outcome }: StackRun, stack?: EngineStack): Promise<boolean> {
-  const stored = stack && storedCheckout(resourcesOf(stack.opened));
+  const stored = stack && storedCheckout(storedIn(stack.opened));
   // The hashes of the files stay in the state.
   outcome.deployedFrom = stored && { version: stored.version, ...(stored.commit && { commit: stored.commit }) };
   const behind = stack ? (await checkoutVerdicts(stack)).filter(stopsRun) : [];

@@ -7,7 +7,7 @@ import { isOfFamily } from "../../../model/resource-types.ts";
 import { truncateList } from "../../../model/truncate-list.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { deployedOf } from "../../state/deployed.ts";
-import { hasPendingOperations, resourcesOf } from "../../state/format.ts";
+import { hasPendingOperations, storedIn } from "../../state/format.ts";
 import { dependsOnGit } from "../depends-on-git.ts";
 import type { StackRun } from "../stack-run.ts";
 
@@ -49,7 +49,7 @@ async function stagedWarnings({ plan, context, stack }: StackRun, deployed: Depl
 }
 
 async function unfinishedRun({ stack, state, stored }: ClusterState, hasOutputs: boolean): Promise<string | undefined> {
-  const { length } = resourcesOf(state).filter(({ type }) => !isOfFamily(type, "pulumi", "orrery"));
+  const { length } = [...storedIn(state)].filter(({ type }) => !isOfFamily(type, "pulumi", "orrery"));
   if (length === 0) return undefined;
   const hasFailed = await stack.hasFailedUp();
   const failed = "the last `up` has failed";

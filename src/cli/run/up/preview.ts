@@ -17,7 +17,6 @@ import { requireCurrent } from "../../conditions/checkout.ts";
 import { requireLastDeployed } from "../../context/last-deployment.ts";
 import { EngineStack, type StackOutputs } from "../../engine/engine.ts";
 import { deployedOf } from "../../state/deployed.ts";
-import { resourcesOf } from "../../state/format.ts";
 import { plainOutputs } from "../../state/secrets.ts";
 import { withoutMisreadVms } from "../../state-repair/endpoints.ts";
 import { lacksWriteOnlyInputs } from "../../state-repair/frozen-inputs.ts";
@@ -68,7 +67,7 @@ export async function previewChanges(run: StackRun, stack: EngineStack): Promise
 export async function needsUpdate(run: StackRun, stack: EngineStack): Promise<boolean> {
   // A refresh drops the machine configurations, which `drift` and `rotate` read. An update stores them again.
   const isRefreshed = run.plan !== undefined && run.context.request.refresh;
-  if (isRefreshed || resourcesOf(stack.opened).some(lacksWriteOnlyInputs)) return true;
+  if (isRefreshed || [...stack.deployed.resources].some(lacksWriteOnlyInputs)) return true;
   // Other commands read the arguments of a `Cluster` from the state.
   if (
     stack.isDefinedInCode &&

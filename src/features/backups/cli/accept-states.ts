@@ -1,7 +1,7 @@
 /** `backup --accept-states` makes older states the current ones. The copies that were newer then count as older. */
 import { clusterSerialOf, publishSerial } from "../../../cli/context/last-deployment.ts";
 import type { Engine } from "../../../cli/engine/engine.ts";
-import { resourcesOf } from "../../../cli/state/format.ts";
+import { storedIn } from "../../../cli/state/format.ts";
 import { serialOf, withNextSerial } from "../../../cli/state/serial.ts";
 import { breakStaleLocks } from "../../../cli/state-repair/locks.ts";
 import { readNotes, withNotes, writeNotes } from "../../../cli/state-repair/pending-creations.ts";
@@ -16,7 +16,7 @@ export async function acceptStates(engine: Engine, only?: string): Promise<strin
   const accepted: string[] = [];
   for (const name of (await engine.stackNames()).filter((each) => each === (only ?? each))) {
     const stack = await engine.open(name);
-    if (!stack || resourcesOf(stack.opened).length === 0) continue;
+    if (!stack || storedIn(stack.opened).isEmpty) continue;
     const [inCluster, saved] = [await clusterSerialOf(stack), await savedVersionOf(engine, name)];
     // Saving the new file reports a bucket that does not answer.
     const highest = Math.max(inCluster, (saved.isKnown && saved.value?.serial) || 0);

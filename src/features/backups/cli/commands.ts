@@ -45,7 +45,7 @@ export async function backUp(cluster: string, request: ProjectRequest, terminal:
     // Without its Secret, the stack has no access to the store. If Git applies the job, the state does not have it.
     const jobs = found.downstream
       ? []
-      : found.clusterState.deployed.resources?.().filter(({ outputs }) => outputs.kind === "CronJob");
+      : [...found.clusterState.deployed.resources].filter(({ outputs }) => outputs.kind === "CronJob");
     if (JSON.stringify([found.store?.access.publicKey, jobs]).includes(exampleKey)) {
       terminal.log(`warning: ${describe({ path: "publicKey", ...exampleKeyProblem })}`);
     }

@@ -1,7 +1,6 @@
 /** Gives commands access to the backups of a cluster's volumes, databases and OpenBAO. */
 
 import type { ClusterCommand } from "../../../cli/context/with-cluster.ts";
-import { resourcesOf } from "../../../cli/state/format.ts";
 import { machineSecretsIn } from "../../../cli/state/key-edits.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
@@ -23,12 +22,12 @@ export async function withDataContext<T>(
   if (!backups || !store) return undefined;
   // The password of a downstream cluster follows from that of its management cluster.
   const identity = identityIn(
-    machineSecretsIn(resourcesOf(clusterState.state)),
+    machineSecretsIn(clusterState.deployed.resources),
     `the state of stack ${clusterState.stack.name}`,
   );
   const passwords = dataPasswords(
     identity.password,
-    earlierPasswordsIn(resourcesOf(clusterState.state)),
+    earlierPasswordsIn(clusterState.deployed.resources),
     downstream?.cluster,
   );
   const owner = dataOwner(clusterState.stored?.name ?? cluster.name, downstream?.cluster);

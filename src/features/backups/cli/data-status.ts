@@ -58,7 +58,7 @@ export function listedItems(
       );
       return downstream ? dataPassword(stored, downstream) : stored;
     },
-    earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, downstream)),
+    earlierPasswords: earlierPasswordsIn(deployed.resources).map((each) => dataPassword(each, downstream)),
     progress() {},
   };
   return {

@@ -16,7 +16,7 @@ class EarlierKeysRecord extends pulumi.ComponentResource {
 
 /** Keeps what `recover --new-keys` has stored, and refuses to install nodes with the keys that it replaces. */
 export async function keepEarlierKeys(stack: string, { deployed, mode }: ClusterRun): Promise<void> {
-  const record = earlierKeysIn(deployed.resources?.());
+  const record = earlierKeysIn(deployed.resources);
   if (!record || mode.kind === "destroy") return;
   new EarlierKeysRecord({ ...record, passwords: pulumi.secret(record.passwords) });
   const text = `cluster ${stack} is getting new keys; to finish that, run ${orrery(`recover ${stack} --new-keys --key <file>`)}`;

@@ -88,7 +88,7 @@ function databaseChecks(plan: CheckedPlan, earlier: string[], kubeconfig: pulumi
   if (!settings) return [];
   const store = backupStoreOf(plan);
   const [accessOf, kubeconfigOf] = [store && valueForHook(store), kubeconfigFor(kubeconfig)];
-  const stored = new Map(plan.deployed.resources?.().map(({ outputs }) => [keyOf(outputs), outputs]));
+  const stored = new Map(plan.deployed.resources.objects().map((object) => [keyOf(object), object]));
   const judge = async (place: Place, wasDeployed: boolean, step: Step): Promise<Creation> => {
     const [access, config] = await Promise.all([accessOf?.(), kubeconfigOf(step)]);
     // Pulumi adopts a database that exists.

@@ -44,7 +44,7 @@ export function exampleKeyHazards(plan: Planned, deployed: MaybeObserved | undef
 
 /** If Git applies the job, the state only has its namespace. */
 function canHaveExampleKey({ resources }: MaybeObserved): boolean {
-  const objects = (resources?.() ?? []).map(({ outputs }) => outputs);
+  const objects = resources.objects();
   const find = (kind: string) =>
     objects.find((object) => object.kind === kind && valueAt(object, ["metadata", "name"]) === backupAddon);
   const job = find("CronJob");

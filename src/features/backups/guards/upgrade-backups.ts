@@ -7,7 +7,6 @@ import { requireCredential } from "../../../model/credentials.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
-import { isPartOf } from "../../../model/urn.ts";
 import { LiveCluster } from "../../../operations/clients/live-cluster.ts";
 import { readKubeconfig } from "../../../operations/managed/connect.ts";
 import { readDownstreamCluster } from "../../../operations/managed/downstream-cluster.ts";
@@ -73,17 +72,17 @@ async function backUp(
   { deployed, progress, warn }: UpgradeRun,
   problems: string[],
 ): Promise<void> {
-  const [outputs, resources] = [deployed.outputs?.(), deployed.resources?.() ?? []];
+  const outputs = deployed.outputs?.();
   const backups = backupsIn(outputs, child);
   const store = outputs?.backupStore as StoreAccess | undefined;
   if (!backups || !store) throw new Error("the state has no access to the bucket");
-  const keys = resources.findLast(({ type, urn }) => type === types.secrets && isPartOf(urn, types.talosCluster));
-  const { password } = identityIn((keys?.outputs.machineSecrets ?? {}) as IdentitySecrets, "the state");
+  const keys = deployed.resources.within(types.talosCluster).outputsOf(types.secrets);
+  const { password } = identityIn((keys?.machineSecrets ?? {}) as IdentitySecrets, "the state");
   const prefix = child ? downstreamPrefix(store.prefix, child) : store.prefix;
   const ownSecret = child && valueAt(outputs, ["downstreamBackupKeys", child]);
   const rest = {
     ...backups,
-    ...dataPasswords(password, earlierPasswordsIn(resources), child),
+    ...dataPasswords(password, earlierPasswordsIn(deployed.resources), child),
     access: dataAccess({ ...store, prefix }, backups, ownSecret),
     cluster: dataOwner(name, child),
     progress,

@@ -1,5 +1,6 @@
 /** The record in the state after `recover --new-keys`: the passwords of earlier backups, and the progress of that command. */
 import { types } from "../../../model/resource-types.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 
 export interface EarlierKeys {
   /** The values that `snapshotPassword` has had, oldest first; secret. */
@@ -12,16 +13,14 @@ export interface EarlierKeys {
   time: string;
 }
 
-type Resources = readonly { type: string; outputs?: Record<string, unknown> }[];
-
 export const earlierKeysName = "earlier-keys";
 
-export function earlierKeysIn(resources: Resources = []): EarlierKeys | undefined {
-  return resources.find(({ type }) => type === types.earlierKeys)?.outputs as EarlierKeys | undefined;
+export function earlierKeysIn(resources: StoredResources): EarlierKeys | undefined {
+  return resources.outputsOf(types.earlierKeys) as EarlierKeys | undefined;
 }
 
 /** Returns the passwords of backups from before the new keys; none if the secrets of the state are encrypted. */
-export function earlierPasswordsIn(resources?: Resources): string[] {
+export function earlierPasswordsIn(resources: StoredResources): string[] {
   const passwords = earlierKeysIn(resources)?.passwords;
   return Array.isArray(passwords) ? passwords : [];
 }

@@ -47,7 +47,7 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Manag
       ? store.apply((access) => pulumi.output(secret).apply((own) => dataAccess(access, backups, own)))
       : store,
     password: talos.snapshotPassword.apply((password) => dataPassword(password, child?.name)),
-    earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, child?.name)),
+    earlierPasswords: earlierPasswordsIn(deployed.resources).map((each) => dataPassword(each, child?.name)),
     kubeconfig: talos.kubeconfig,
     ...(child && { downstream: { name: child.name, management: facts.name } }),
     addons: (child ?? plan).addons,

@@ -21,10 +21,7 @@ export async function whyNoPlugin(
   const start = `the add-on ${pluginAddon} is left out`;
   if (!deployed.isBootstrapped) {
     // Another installation would only return later, and Git can still lack the add-on.
-    const outputs = clusterOutputsIn(
-      Object.fromEntries((deployed.resources?.() ?? []).map((each) => [each.urn, each])),
-    );
-    return deployed.isRebuilt && hasKeptBuiltIn(outputs)
+    return deployed.isRebuilt && hasKeptBuiltIn(clusterOutputsIn(deployed.resources))
       ? `${start}, because the lost cluster did not have it`
       : undefined;
   }

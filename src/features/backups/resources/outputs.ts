@@ -17,7 +17,7 @@ declare module "../../../program/plan/cluster-plan.ts" {
 export function backupOutputs(plan: CheckedPlan, { talos }: Components): Outputs {
   const backupStore = backupStoreOf(plan);
   const ownKeys = downstreamBackupKeys(plan);
-  const earlier = earlierPasswordsIn(plan.deployed.resources?.());
+  const earlier = earlierPasswordsIn(plan.deployed.resources);
   return {
     ...(backupStore ? { backupStore } : {}),
     ...(Object.keys(ownKeys).length > 0 ? { downstreamBackupKeys: pulumi.secret(ownKeys) } : {}),

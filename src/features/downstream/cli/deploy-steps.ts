@@ -5,7 +5,8 @@ import type { EngineStack } from "../../../cli/engine/engine.ts";
 import type { DeploySteps, PlannedObjects } from "../../../cli/run/deploy-steps.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { deployedOf } from "../../../cli/state/deployed.ts";
-import { type ExportedState, resourcesOf } from "../../../cli/state/format.ts";
+import type { ExportedState } from "../../../cli/state/format.ts";
+import { storedIn } from "../../../cli/state/format.ts";
 import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { revealed } from "../../../model/secret-marks.ts";
@@ -33,7 +34,9 @@ function objectsLeftToGit({ downstream }: PlannedObjects): KubernetesObject[] {
 
 /** The copy of a downstream cluster's keys is encrypted even while it is empty. */
 async function lacksKeys({ opened, state }: EngineStack): Promise<boolean> {
-  const hasCopies = resourcesOf(opened).some(({ type, urn }) => type === types.localCommand && urn.endsWith("-keys"));
+  const hasCopies = storedIn(opened)
+    .ofType(types.localCommand)
+    .some(({ name }) => name.endsWith("-keys"));
   if (!hasCopies) return false;
   const decrypted = revealed<ExportedState>(await state.read({ showSecrets: true }));
   return [...savedKeys(deployedOf(decrypted)).values()].includes("");

@@ -5,7 +5,6 @@ import { type ClusterCommand, notDeployed, withStoredCluster } from "../../../cl
 import { proxmoxOf } from "../../../cli/engine/proxmox.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { type DownstreamName, fullName } from "../../../cli/project/downstream-names.ts";
-import { resourcesOf } from "../../../cli/state/format.ts";
 import { checkStackFiles } from "../../../config/load.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -39,7 +38,7 @@ export function resumedText({ cluster, wasPaused, forgotten, adopted }: Resumed 
 /** @param found a management cluster, or one of its downstream clusters */
 export function resumptionOf(found: ClusterCommand, timeoutSeconds: number): Resumption {
   const { clusterState, downstream, cluster, log } = found;
-  const deployed = resourcesOf(clusterState.state)
+  const deployed = [...clusterState.deployed.resources]
     .filter(({ urn, inputs }) => chainOf(urn).includes(types.downstreamClusters) && inputs?.kind && inputs.spec)
     .map(
       ({ inputs: { apiVersion, kind, metadata, spec } = {} }) =>

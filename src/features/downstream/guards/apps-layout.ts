@@ -25,7 +25,7 @@ export async function appsLayoutHazards(
   inGit?: Objects,
 ): Promise<Observation<Hazard[]>> {
   if (!downstream) return known([]);
-  const stored = storedGuardSettings(deployed.resources?.() ?? []);
+  const stored = storedGuardSettings(deployed.resources);
   const riskOf = (cluster: string) => missingConsent(layoutRisk(cluster), { acceptRisks }, stored);
   const switching = Object.entries(downstream.clusters).filter(
     ([name, cluster]) =>

@@ -36,8 +36,7 @@ export async function formerRecords(
 }
 
 export function isUnread(deployed: Deployed): boolean {
-  const records = deployed.resources?.().filter(({ type }) => type === types.importedLabels) ?? [];
-  return records.some(({ name }) => name === unreadMark.metadata.name);
+  return deployed.resources.outputsOf(types.importedLabels, unreadMark.metadata.name) !== undefined;
 }
 
 /**

@@ -23,7 +23,7 @@ interface Planned {
 export function downstreamMachineProblems(deployed: Deployed, plan: Planned): Problem[] {
   const { downstream } = plan;
   if (!downstream) return [];
-  const before = (deployed.resources?.() ?? []).map(({ outputs }) => outputs);
+  const before = [...deployed.resources].map(({ outputs }) => outputs);
   const requests = before.map((each) => valueAt(each, ["environment", "ORRERY_REPLACE"])).join();
   const replaced = [...misnamedReplacementProblems(requests, downstream), ...orphanProblems(before, downstream)];
   // With Git, `up` creates no machines, and the state does not show which exist.

@@ -21,8 +21,8 @@ export function newDownstreamMounts({ downstream }: ClusterConfig, deployed: Dep
 }
 
 function canHaveMount({ resources, outputs, hasSecrets }: Deployed, cluster: string, point: string): boolean {
-  const objects = (resources?.() ?? [])
-    .map((each) => each.outputs)
+  const objects = resources
+    .objects()
     .filter(
       (object) => valueAt(object, ["metadata", object.kind === "TenantCluster" ? "name" : "namespace"]) === cluster,
     );

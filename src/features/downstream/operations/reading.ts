@@ -15,7 +15,7 @@ declare module "../../../model/facts.ts" {
 
 export default {
   deployed(resources, stack) {
-    const objects = resources.map(({ outputs }) => outputs);
+    const objects = [...resources].map(({ outputs }) => outputs);
     const [found, { downstreamRecords }] = [deployedDownstream(objects), recordOutputsIn(resources)];
     const withRecord = ([name, each]: [string, DeployedDownstream]): [string, DeployedDownstream] => [
       name,

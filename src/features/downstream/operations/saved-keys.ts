@@ -23,7 +23,7 @@ export interface KeysEnvironment {
 
 /** Returns the copies by the names of their clusters. */
 export function savedKeys({ resources }: Pick<Deployed, "resources">): Map<string, string> {
-  const entries = (resources?.() ?? []).flatMap(({ outputs }): [string, string][] => {
+  const entries = [...resources].flatMap(({ outputs }): [string, string][] => {
     const { ORRERY_KEYS_OF: cluster, ORRERY_KEYS: keys = "" } = (valueAt(outputs, ["environment"]) ??
       {}) as Partial<KeysEnvironment>;
     return cluster ? [[cluster, keys]] : [];

@@ -25,7 +25,7 @@ export async function controlPlaneRound({
   downstream,
   apiContext,
 }: CheckedPlan): Promise<string | undefined> {
-  const stored = (deployed.resources?.() ?? [])
+  const stored = [...deployed.resources]
     .map(({ outputs }) => valueAt(outputs, ["environment", "ORRERY_ROUND"]) as string | undefined)
     .find(Boolean);
   if (destroying || !config.downstream || !hasOtherWriters(config.downstream) || !deployed.kubeconfig) return stored;

@@ -86,7 +86,7 @@ async function askCluster(
   )(async (read) => {
     const deployed = await read(stack);
     // Treat an empty backend as "no state" instead of "not deployed", because it may be the wrong backend.
-    if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) return undefined;
+    if (!deployed.hasSecrets && (await read(sharedStack)).resources.isEmpty) return undefined;
     const verdicts = await prunedDataVerdicts(plan, changesIn(request.to, plan.part), deployed);
     const used = await usedObjectsVerdict(plan, deployed, project, warn);
     const [problem, doubt] = [

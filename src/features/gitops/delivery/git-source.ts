@@ -42,9 +42,7 @@ export function deployedEngineObjects(
   const idOf = ({ apiVersion, metadata }: KubernetesObject) =>
     [groupOf(apiVersion), metadata.namespace, metadata.name].join();
   // The program's state only has the outputs.
-  const stored = (resources?.() ?? []).map(
-    ({ inputs, outputs }) => (inputs ?? outputs) as KubernetesObject | undefined,
-  );
+  const stored = [...resources].map(({ inputs, outputs }) => (inputs ?? outputs) as KubernetesObject | undefined);
   return engineObjects(addons).flatMap((after) => {
     const before = stored.find((each) => each?.kind === after.kind && idOf(each) === idOf(after));
     return before ? { before, after } : [];

@@ -32,7 +32,7 @@ export async function checkRepositoryMove(
   if (!changesSource({ addons }, deployed)) return [];
   const objects = engineObjects(addons);
   const name = `move-${sha256(objects.map(sourceOf).join()).slice(0, 8)}`;
-  const risk = missingConsent(name, config, storedGuardSettings(deployed.resources?.() ?? []));
+  const risk = missingConsent(name, config, storedGuardSettings(deployed.resources));
   const kubeconfig = deployed.kubeconfig?.();
   if (kubeconfig === undefined || risk === undefined) return [];
   const push = `then run ${stackFileCommand(`up ${hintedStack(facts.name)} --push`)}, which checks them`;

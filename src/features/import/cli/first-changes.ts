@@ -1,6 +1,7 @@
 /** Lists what the first `up` after an import changes on the nodes. */
 
 import { messageOf } from "../../../model/message.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import { runsSystem, versionsIn } from "../../../operations/observed/configured-versions.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { parseDocuments } from "../../../talos/config/configuration-diff.ts";
@@ -40,7 +41,7 @@ function changesOf(plan: ClusterPlan, node: RunningNode, secrets?: Secrets): str
   const nodes = new Map([
     [name, { address: node.address, ...timeRecordOf(configuration), ...encryptionRecordOf(configuration) }],
   ]);
-  const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
+  const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [], resources: StoredResources.none };
   const compare = (form: PatchForm) => {
     const planned = plannedConfiguration(plan, name, { ...form, deployed });
     const [own = [], next = []] = [configuration, planned].map(withoutDigest).map(writtenDocuments);

@@ -5,6 +5,7 @@ import { defaultProvider, withSchemaVersion } from "../../../cli/state/private-f
 import { ConfigError, clusterKey, locate, stackFileName } from "../../../config/index.ts";
 import type { DeployedNode, KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import { providerReference, type StackName, urnOf } from "../../../model/urn.ts";
 import { fixedImageProblems } from "../../../program/plan/guards/upgrades/image-changes.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
@@ -98,7 +99,7 @@ export function runningCluster(
 export function requireBootableImages(stack: string, plan: ClusterPlan, survey: Survey): void {
   const records = nodeRecordsOf(plan.facts, survey);
   const nodes = new Map(survey.nodes.map(({ name, address }) => [name, { address, ...records.get(name) }]));
-  const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
+  const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [], resources: StoredResources.none };
   const problems = fixedImageProblems(deployed, { ...plan, requirements: [] }, plan.facts.nodes);
   if (problems.length > 0) throw new ConfigError(locate(problems, stackFileName(stack), clusterKey));
 }

@@ -5,6 +5,7 @@ import { describe } from "../../../config/index.ts";
 import { identityOf } from "../../../model/lost-objects.ts";
 import { observe } from "../../../model/observation.ts";
 import { isOfFamily } from "../../../model/resource-types.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import { placeOf } from "../../../operations/observed/gitops-objects.ts";
 import type { InventoryReader } from "../../../operations/observed/owner-inventory.ts";
 import { findForeign } from "../../../program/guards/owners/findings.ts";
@@ -22,7 +23,7 @@ export interface ForeignAddons {
  * @throws Error if Kubernetes does not answer
  */
 export async function foreignAddons(read: InventoryReader, plan: ClusterPlan): Promise<ForeignAddons> {
-  const question = { ...ownershipQuestion(plan, {}), isImport: true };
+  const question = { ...ownershipQuestion(plan, { resources: StoredResources.none }), isImport: true };
   if (question.footprints.length === 0) return { has: () => false, warnings: [] };
   const found = await observe(() => findForeign(read, question));
   if (!found.isKnown) {

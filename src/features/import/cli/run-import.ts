@@ -25,6 +25,7 @@ import { defaultsOf } from "../../../model/defaults/defaults.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { onlineNodes } from "../../../model/offline.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import { inventoryOf } from "../../../operations/observed/owner-inventory.ts";
 import type { KeptDefaults } from "../../../program/charts/kept-defaults.ts";
 import { sharedStack } from "../../../program/names.ts";
@@ -199,7 +200,7 @@ async function locateVms({ engine, files, request }: ImportRun, nodes: NodePlan[
 /** Plans the cluster with its VMs on their hosts. The program reports the problems of this plan. */
 function planOn(hosts: ReadonlyMap<string, string>, kept: KeptDefaults, { request, files }: ImportRun) {
   const nodes = new Map([...hosts].map(([name, host]) => [name, { host }]));
-  return checkCluster(request.stack, files, { kept, deployed: { ...deployedIn({}), nodes } }).plan;
+  return checkCluster(request.stack, files, { kept, deployed: { ...deployedIn(StoredResources.none), nodes } }).plan;
 }
 
 async function importStack(run: ImportRun, name: string, cluster?: Import["cluster"]): Promise<string[]> {

@@ -14,7 +14,7 @@ import {
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { projectFolder } from "../../../cli/project/folders.ts";
-import { resourcesOf } from "../../../cli/state/format.ts";
+import { storedIn } from "../../../cli/state/format.ts";
 import type { ClusterConfig } from "../../../config/cluster.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -54,7 +54,7 @@ type Options = Omit<StepOptions, "change">;
 export async function rotate(cluster: string, given: RotateRequest, terminal: Terminal) {
   const { apis } = given;
   const action = ({ opened }: EngineStack): Action => {
-    const record = recordIn(resourcesOf(opened));
+    const record = recordIn(storedIn(opened));
     if (record && record.apis.join() !== apis.join()) {
       const command = orrery(["rotate", cluster, ...flagsOf(record.apis)].join(" "));
       throw new UsageError(`another rotation has not finished; first run ${command}`);

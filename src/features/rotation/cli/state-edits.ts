@@ -5,14 +5,15 @@ import { edited } from "../../../cli/state/key-edits.ts";
 import { asSecret } from "../../../cli/state/secrets.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
 import { revealed } from "../../../model/secret-marks.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import { nameOf, stackOf, urnOf } from "../../../model/urn.ts";
 import type { RotationRecord } from "../../../operations/certificates/rotation-record.ts";
 import { sha256 } from "../../../util/checksums.ts";
 import { type Change, configurationAfter } from "../operations/authority-changes.ts";
 
-export function recordIn(resources: DeploymentResource[]): RotationRecord | undefined {
-  const found = resources.find(({ type }) => type === types.rotation);
-  return found && revealed(found.outputs);
+export function recordIn(resources: StoredResources): RotationRecord | undefined {
+  const found = resources.outputsOf(types.rotation);
+  return found && revealed<RotationRecord>(found);
 }
 
 /** Sets or removes the record. It has no parent, so that a destroy deletes it last. */

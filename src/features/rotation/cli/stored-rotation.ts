@@ -10,6 +10,7 @@ import {
   hasPendingOperations,
   outputsIn,
   resourcesOf,
+  storedIn,
   withResources,
 } from "../../../cli/state/format.ts";
 import { authorityIn, withClient } from "../../../cli/state/key-edits.ts";
@@ -41,7 +42,7 @@ export class StoredRotation {
   }
 
   get record(): RotationRecord | undefined {
-    return recordIn(this.resources);
+    return recordIn(storedIn(this.state));
   }
 
   get deployed(): Deployed {
@@ -54,7 +55,7 @@ export class StoredRotation {
   }
 
   authority(api: Api): Authority {
-    return authorityIn(this.resources, api);
+    return authorityIn(storedIn(this.state), api);
   }
 
   /**
@@ -80,22 +81,18 @@ export class StoredRotation {
     );
   }
 
-  private get resources(): DeploymentResource[] {
-    return resourcesOf(this.state);
-  }
-
   /** Keeps what other runs have stored since the last write, unless they have changed the rotation. */
   private async write(record: RotationRecord | undefined, edit: (resource: DeploymentResource) => DeploymentResource) {
     const change = (current: ExportedState) => {
-      const resources = resourcesOf(current);
-      if (!isDeepStrictEqual(progressIn(resources), progressIn(this.resources))) throw this.stack.state.conflict();
-      return withResources(current, withRecord(resources.map(edit), record));
+      if (!isDeepStrictEqual(progressIn(current), progressIn(this.state))) throw this.stack.state.conflict();
+      return withResources(current, withRecord(resourcesOf(current).map(edit), record));
     };
     this.state = await this.stack.state.edit((state) => dated(withNextSerial(change(state))), { showSecrets: true });
     writeClusterFiles(this.stack.engine.folders, this.stack.name, revealed(outputsIn(this.state)));
   }
 }
 
-function progressIn(resources: DeploymentResource[]): unknown[] {
+function progressIn(state: ExportedState): unknown[] {
+  const resources = storedIn(state);
   return [recordIn(resources), authorityIn(resources, "talos"), authorityIn(resources, "kubernetes")];
 }

@@ -3,9 +3,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Finding, finding, refusals, textsOf, warnings } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import { nameOf } from "../../../model/urn.ts";
 import { deletionLog, hookLog } from "../../../operations/hooks/hooks.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import type { ToolResult } from "../../../util/run-tool.ts";
 import { isUnreachable, type RouterConnection, runOnRouter } from "../operations/router-ssh.ts";
@@ -25,7 +25,7 @@ import { routerCommand, routerScript } from "../resources/router-script.ts";
 import { conflictCode } from "../resources/router-target.ts";
 
 /** Runs the check of each script that `up` would apply. Without an answer, `up` starts, because the script checks again. */
-export async function checkRouterLines(plan: ClusterPlan, state: State): Promise<Finding[]> {
+export async function checkRouterLines(plan: ClusterPlan, state: StoredResources): Promise<Finding[]> {
   const steps = plannedSteps(plan);
   const privateKey = steps.length > 0 ? new pulumi.Config("orrery").get(routerKey) : undefined;
   // A later check reports a missing key.
@@ -51,7 +51,7 @@ export async function checkRouterLines(plan: ClusterPlan, state: State): Promise
 }
 
 /** Checks the stored scripts that `up` would run to remove a configuration. */
-export async function checkRemovedRouters(plan: ClusterPlan, state: State): Promise<Finding[]> {
+export async function checkRemovedRouters(plan: ClusterPlan, state: StoredResources): Promise<Finding[]> {
   const steps = plannedSteps(plan);
   const findings: Finding[] = [];
   const removed: StoredRouter[] = [];
@@ -69,7 +69,7 @@ export async function checkRemovedRouters(plan: ClusterPlan, state: State): Prom
 
 /** Returns a function that returns why the stack must not be destroyed. It asks each router once. */
 export function destroyedRoutersCheck(
-  state: State,
+  state: StoredResources,
   allowDataLoss: readonly string[],
 ): () => Promise<string | undefined> {
   const check = async (): Promise<string | undefined> => {

@@ -2,9 +2,10 @@
 import { Command } from "@pulumi/command/remote/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { RouterConfig } from "../../../config/index.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import { refusalHook, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { previewHook } from "../../../operations/hooks/hooks.ts";
-import { readOwnState, type State } from "../../../operations/hooks/read-state.ts";
+import { readOwnState } from "../../../operations/hooks/read-state.ts";
 import { isMocked } from "../../../operations/sdk-patches/mock-monitor.ts";
 import { changedLines, isReplaced, nextScript, planIn, type RouterStep, storedRouters } from "./router-record.ts";
 import { updateScriptHint } from "./router-script.compat.ts";
@@ -19,7 +20,7 @@ interface Placement {
   parent: pulumi.Resource;
   dependsOn?: pulumi.Resource[];
   /** State before this run. @default it is read here, which is too late to guard a replacement */
-  state?: State;
+  state?: StoredResources;
 }
 
 /**
@@ -33,7 +34,7 @@ export function configureRouter(
 ): pulumi.Resource {
   const { name, config, plan } = step;
   const { host, port, user, hostKey } = config;
-  const stored = Promise.resolve(state ?? (isMocked() ? {} : readOwnState())).then((all) =>
+  const stored = Promise.resolve(state ?? (isMocked() ? StoredResources.none : readOwnState())).then((all) =>
     storedRouters(all).get(name),
   );
   const script = pulumi.output(privateKey).apply(async (key) => nextScript(step, key, await stored));
@@ -54,7 +55,7 @@ export function configureRouter(
   };
   // The engine only reports a changed script.
   const shown = pulumi.runtime.isDryRun() ? [previewHook(`${name}-what-changes`, describe, () => command)] : [];
-  const old = storedRouters(state ?? {}).get(name);
+  const old = state && storedRouters(state).get(name);
   const guards = old?.plan.deletesPaths && !isReplaced(step, old) ? [refuseEarlierScript(name)] : [];
   const command: Command = new Command(name, args, {
     parent,

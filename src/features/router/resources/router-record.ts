@@ -5,8 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RouterConfig } from "../../../config/index.ts";
 import { types } from "../../../model/resource-types.ts";
-import { nameOf } from "../../../model/urn.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import type { RouterConnection } from "../operations/router-ssh.ts";
 import { removeCommand, routerScript, type ScriptPlan } from "./router-script.ts";
 import type { VyosPlan } from "./router-vyos.ts";
@@ -31,14 +30,12 @@ export interface StoredRouter {
 }
 
 /** Returns the router steps in a state by their names. */
-export function storedRouters(state: State): Map<string, StoredRouter> {
-  const steps = Object.entries(state).filter(
-    ([, { type, outputs }]) => type === types.remoteCommand && outputs.delete === removeCommand,
-  );
+export function storedRouters(state: StoredResources): Map<string, StoredRouter> {
+  const steps = state.ofType(types.remoteCommand).filter(({ outputs }) => outputs.delete === removeCommand);
   return new Map(
-    steps.map(([urn, { outputs }]) => {
+    steps.map(({ urn, name, outputs }) => {
       const script = String(outputs.stdin);
-      return [nameOf(urn), { urn, connection: outputs.connection as RouterConnection, script, plan: planIn(script) }];
+      return [name, { urn, connection: outputs.connection as RouterConnection, script, plan: planIn(script) }];
     }),
   );
 }

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { NetworkArgs } from "../../../../components/network/args.ts";
 import { missingCredential } from "../../../model/credentials.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/router-access.ts";
 import { type RouterFacts, routerConfiguration, routerSteps } from "./router.ts";
@@ -14,7 +14,7 @@ export interface RouterArgs extends Omit<RouterFacts, "router"> {
   /** Router of downstream clusters, with its configuration. @default none: the configuration is only an output */
   downstreamRouter?: RouterAccess & { plan: VyosPlan };
   /** State before this run. */
-  state: State;
+  state: StoredResources;
 }
 
 export function routerArgs(plan: CheckedPlan): RouterArgs {

@@ -6,10 +6,10 @@ import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import { chainOf, fullTypeOf, nameOf } from "../../../model/urn.ts";
 import { kubeconfigOfProvider, type ProviderSettings } from "../../clients/provider-kubeconfig.ts";
 import type { Step } from "../../hooks/guard-hooks.ts";
-import type { State } from "../../hooks/read-state.ts";
 import type { StepOptions } from "../../sdk-patches/step-options.ts";
 import { oldestSdk } from "../../sdk-patches/supported-sdk.ts";
 
@@ -48,7 +48,7 @@ export class ProgramObjects {
   /** Types and names of the user's Kubernetes resources and own components that have `retainOnDelete`. */
   readonly retained: string[] = [];
   /** The state before the run. */
-  state: Promise<State> = Promise.resolve({});
+  state: Promise<StoredResources> = Promise.resolve(StoredResources.none);
   /** Resolves with an empty plan if the stack has no cluster. */
   readonly plan: PromiseWithResolvers<PlanOfCluster> = Promise.withResolvers();
   /** Whether one of Orrery's components is being constructed. */
@@ -59,8 +59,8 @@ export class ProgramObjects {
   }
 
   /** Like {@link hasOwn}, but also knows the resources that a chart or a callback only constructs later in the run. */
-  hasOwnWith(state: State): boolean {
-    return this.hasOwn || Object.keys(state).some((urn) => this.isOwn(urn));
+  hasOwnWith(state: StoredResources): boolean {
+    return this.hasOwn || state.urns.some((urn) => this.isOwn(urn));
   }
 
   /** Returns whether a URN is that of one of the user's Kubernetes resources. */
@@ -76,7 +76,7 @@ export class ProgramObjects {
   async kubeconfigOf(reference?: string): Promise<KubeconfigText | undefined> {
     const urn = await this.providerUrn(reference);
     const isNew = reference?.endsWith(pulumi.runtime.unknownValue);
-    const settings = this.providers.get(reference ?? "") ?? (isNew ? undefined : (await this.state)[urn]?.outputs);
+    const settings = this.providers.get(reference ?? "") ?? (isNew ? undefined : (await this.state).get(urn)?.outputs);
     return settings && kubeconfigOfProvider(settings);
   }
 
@@ -95,9 +95,7 @@ export class ProgramObjects {
   }
 
   private async storedProviders(): Promise<string[]> {
-    return Object.entries(await this.state).flatMap(([urn, { type }]) =>
-      type === types.kubernetesProvider ? urn : [],
-    );
+    return (await this.state).ofType(types.kubernetesProvider).map(({ urn }) => urn);
   }
 }
 

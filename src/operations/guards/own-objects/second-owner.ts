@@ -202,7 +202,7 @@ export async function chartWith(
 }
 
 export async function storedObjects({ state }: ProgramObjects): Promise<StoredObject[]> {
-  return Object.entries(await state).flatMap(([urn, { type, outputs }]) => {
+  return [...(await state)].flatMap(({ urn, type, outputs }) => {
     const object = isOfFamily(type, "kubernetes") && !isPatch(type, outputs) && objectOf(type, placeIn(type, outputs));
     return object ? { urn, object, uid: uidOf(outputs) } : [];
   });

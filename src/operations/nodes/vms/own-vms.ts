@@ -159,7 +159,7 @@ export class OwnVms implements NewVms {
     if (!this.planned) return undefined;
     const owned = await this.judge(this.claims.filter(({ isStored }) => isStored));
     const verdicts = owned.map((vm) => stepVerdict(vm, types.vm, "deleted"));
-    const rules = (this.deployed.resources?.() ?? []).filter(({ type }) => type === types.haRule);
+    const rules = this.deployed.resources.ofType(types.haRule);
     // Skip an HA rule that cannot be read. Its own hook refuses its deletion later.
     const seen = await Promise.all(rules.map((each) => observe(() => this.ruleProblem(each))));
     const ofRules = seen.map((each) => each.isKnown && each.value);

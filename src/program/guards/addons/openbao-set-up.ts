@@ -8,9 +8,9 @@ import { certificateRolesIn } from "../../../catalogue/openbao/set-up.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed } from "../../../model/facts.ts";
 
-export function openbaoSetUpWarnings(addons: readonly AddonPlan[], { resources = () => [] }: Deployed): string[] {
+export function openbaoSetUpWarnings(addons: readonly AddonPlan[], { resources }: Deployed): string[] {
   const wanted = rolesOf(addons.flatMap(({ objectsBefore }) => objectsBefore));
-  const before = wanted && rolesOf(resources().map(({ outputs }) => outputs));
+  const before = wanted && rolesOf(resources.objects());
   if (!wanted || !before) return [];
   const steps = [...new Set([...wanted.keys(), ...before.keys()])].flatMap((role) => {
     const domains = wanted.get(role);

@@ -159,8 +159,8 @@ export function startedCharts(plan: ChartsPlan, deployed: Deployed): Record<stri
  */
 export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed: Deployed): Promise<Finding[]> {
   const [stored, finished] = [storedCharts(deployed), finishedCharts(deployed)];
-  const platform = deployed.resources?.().findLast(({ type }) => type === types.platformAddons);
-  const started = (platform?.outputs.startedCharts ?? {}) as Record<string, string>;
+  const platform = deployed.resources.outputsOf(types.platformAddons);
+  const started = (platform?.startedCharts ?? {}) as Record<string, string>;
   const inState = (each: PlannedChart): Candidates => {
     if (!each.cluster) return stored(each) ? [stored(each), finished(each), started[each.addon]] : [];
     const inGit = hasRenderedAddons(plan) ? each.chart.version : undefined;
@@ -168,7 +168,7 @@ export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed:
   };
   const planOf = ({ addon, cluster }: PlannedChart): AddonPlan | undefined =>
     (cluster ? managedNamed(plan, cluster) : plan)?.addons.find(({ name }) => name === addon);
-  const storedValues = valueDigests((deployed.resources?.() ?? []).map(({ outputs }) => outputs));
+  const storedValues = valueDigests(deployed.resources.objects());
   const plannedValues = valueDigests(deliveringObjects(plan));
   const isChanged = (each: PlannedChart): boolean => {
     const addon = planOf(each);
@@ -179,10 +179,9 @@ export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed:
     return each.cluster ? storedValues(each) !== plannedValues(each) : isReconfigured(addon, deployed);
   };
   const changed = plannedCharts(plan).filter(isChanged);
-  const contents: Contents = (isDownstream) =>
-    (deployed.resources?.() ?? []).filter(({ urn }) =>
-      isPartOf(urn, isDownstream ? types.downstreamClusters : types.platformAddons),
-    );
+  const contents: Contents = (isDownstream) => [
+    ...deployed.resources.within(isDownstream ? types.downstreamClusters : types.platformAddons),
+  ];
 
   const findingsWith = (running?: ChartsByCluster): Finding[] => {
     const found = (each: PlannedChart) => {

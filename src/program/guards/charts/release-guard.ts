@@ -165,8 +165,7 @@ export class ReleaseGuard {
   private async findingsWithoutAnswer({ release, changes, isComplete }: CheckedRelease): Promise<Finding[]> {
     if (!release.cluster || release.isFresh || !changes || isComplete) return [];
     if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
-    const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
-    const before = requestedIn(objects, release, this.plan);
+    const before = requestedIn(this.deployed.resources.objects(), release, this.plan);
     const offline = before && (await observe(() => checkOffline(release, before, this.context)));
     // Ignore a failure of the offline check, because the release is already reported as not checked.
     return offline?.isKnown ? (offline.value ?? []) : [];

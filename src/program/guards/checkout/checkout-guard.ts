@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { type Checkout, describeCheckout, rollBackVariable, storedCheckout } from "../../../model/checkout.ts";
 import { reasonsIn } from "../../../model/guards.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import { afterUp } from "../../../operations/hooks/after-up.ts";
 import { verdictLog } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog, sendReport } from "../../../operations/hooks/hooks.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
 import { watchRefusals } from "../../../operations/hooks/strict-preview.ts";
 import type { ProgramOptions } from "../../options.ts";
 import { compareCheckout } from "./older-checkout.ts";
@@ -21,10 +21,10 @@ const workCopy = /\/\.orrery(\/lab)?\/work$/;
  */
 export async function guardCheckout(
   stack: string,
-  state: State,
+  state: StoredResources,
   { folder, git, mode, caller }: ProgramOptions,
 ): Promise<Checkout | string> {
-  const stored = storedCheckout(Object.values(state));
+  const stored = storedCheckout(state);
   const site = git?.folder ?? folder.replace(workCopy, "");
   const { own, verdicts, warnings } = await compareCheckout(stack, site, stored, {
     isRecovery: mode.kind === "recover",

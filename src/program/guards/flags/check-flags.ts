@@ -4,9 +4,9 @@ import type { ClusterFacts } from "../../../model/facts.ts";
 import { refusals } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartial } from "../../../model/selection.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import { enforceOnPlan, PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
 import { engineCommand } from "../../../operations/hooks/engine-command.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
 import { guardRegistrations } from "../../../operations/sdk-patches/registrations.ts";
 import { sharedStack } from "../../names.ts";
 import type { ProgramOptions } from "../../options.ts";
@@ -24,15 +24,15 @@ import { RenamedDependencies } from "./renamed-dependencies.ts";
 /** @throws pulumi.RunError if Pulumi's flags request something that the stack never allows */
 export async function checkFlags(
   stack: string,
-  state: State,
+  state: StoredResources,
   { own }: Pick<ProgramOptions, "own">,
   command: EngineCommand = engineCommand(),
 ): Promise<void> {
-  const urns = Object.keys(state);
+  const { urns } = state;
   const verdicts = new PlanVerdicts(stack);
   if (stack === sharedStack) await verdicts.ask("destroy", () => refusals(targetedStackProblem(command, urns)));
   else await verdicts.ask("destroy", () => refusals(partialDestroyProblem(command, urns)));
-  const hasAddons = Object.values(state).some(({ type }) => type === types.platformAddons);
+  const hasAddons = state.has(types.platformAddons);
   // Allow a partial first run if the user's program has a `Cluster`, because its arguments can be outputs of resources
   // that must be deployed first.
   if (stack !== sharedStack && !hasAddons && own?.cluster === undefined)
@@ -53,12 +53,12 @@ export async function checkFlags(
 /** Refuses `--target` and `--exclude` if they skip a new node, or a new Talos installer image, that the run needs. */
 export async function checkSkippedCreations(
   stack: string,
-  state: State,
+  state: StoredResources,
   { facts, canaries }: { facts: ClusterFacts; canaries?: { facts: ClusterFacts } },
 ): Promise<void> {
   const command = engineCommand();
   if (!isUsersUpdate(command) || !isPartial(command.selection)) return;
-  const urns = Object.keys(state);
+  const { urns } = state;
   const names = facts.nodes.map(({ name }) => name);
   const problem =
     excludedNodesProblem(command, urns, names) ??

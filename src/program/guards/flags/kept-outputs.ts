@@ -4,10 +4,10 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { isPartial } from "../../../model/selection.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import { chainOf, urnOf } from "../../../model/urn.ts";
 import { engineCommand } from "../../../operations/hooks/engine-command.ts";
 import { whenKnown } from "../../../operations/hooks/hooks.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
 import { sharedStack } from "../../names.ts";
 import type { OwnProgram } from "../../options.ts";
 import { isOfOrrery, leavesOut } from "./flag-problems.ts";
@@ -17,11 +17,11 @@ import { isOfOrrery, leavesOut } from "./flag-problems.ts";
  * @returns a function to call after their construction, which returns whether the outputs must keep their values, and
  * tells the user
  */
-export async function watchOmissions(state: State, own?: OwnProgram): Promise<() => boolean> {
+export async function watchOmissions(state: StoredResources, own?: OwnProgram): Promise<() => boolean> {
   const command = engineCommand();
   const stack = { project: pulumi.getProject(), stack: pulumi.getStack() };
   const chains = new Map<pulumi.Resource | undefined, string[]>();
-  const urns = Object.keys(state);
+  const { urns } = state;
   if (isPartial(command.selection)) {
     if (own) chains.set(own.component, chainOf(await whenKnown(own.component.urn)));
     pulumi.runtime.registerStackTransformation(({ resource, type, name, opts }) => {

@@ -8,7 +8,7 @@ import type { Deployed } from "../../../model/facts.ts";
  */
 export function leavingPolicyWarnings(addons: readonly AddonPlan[], deployed: Pick<Deployed, "resources">): string[] {
   if (addons.some(({ name }) => name === "network-policies")) return [];
-  const exempt = exemptNamespaces(deployed.resources?.().map(({ outputs }) => outputs) ?? []);
+  const exempt = exemptNamespaces(deployed.resources.objects());
   const blocked = addons.filter(({ namespace }) => exempt && !exempt.includes(namespace.name));
   if (blocked.length === 0) return [];
   return [

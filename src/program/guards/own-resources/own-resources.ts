@@ -9,6 +9,7 @@ import { isUsersUpdate } from "../../../model/engine-command.ts";
 import { messageOf } from "../../../model/message.ts";
 import { awaitedLater } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import { nameOf } from "../../../model/urn.ts";
 import {
   optionsOf,
@@ -22,7 +23,7 @@ import { engineCommand } from "../../../operations/hooks/engine-command.ts";
 import { refusalHook, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../../operations/hooks/passed-refusals.ts";
-import { readOwnState, type State } from "../../../operations/hooks/read-state.ts";
+import { readOwnState } from "../../../operations/hooks/read-state.ts";
 import { clusterOutputsIn } from "../../read/cluster-outputs.ts";
 import { claimLossReader, scaleDownProblem } from "./lost-claims.ts";
 import { upgradeHook } from "./own-releases.ts";
@@ -34,7 +35,7 @@ import { watchObjects } from "./watch-objects.ts";
  * is no longer planned.
  * @param folder of the project
  */
-export function guardOwnResources(folder: string, state: Promise<State> = readOwnState()): void {
+export function guardOwnResources(folder: string, state: Promise<StoredResources> = readOwnState()): void {
   const objects = programObjects();
   const run = passedRefusals();
   const isPreview = pulumi.runtime.isDryRun();
@@ -64,7 +65,7 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   // Refuse a replacement before its creation. Afterwards, the engine would keep trying to delete the old resource, even
   // if the edit is reverted.
   const replacement = refusalHook("own-namespace", "own-namespace-replacement", async (step) => {
-    const outputs = (await state)[step.urn]?.outputs;
+    const outputs = (await state).get(step.urn)?.outputs;
     if (!outputs || objects.deleted.has(step.urn)) return undefined;
     return lossOf({ ...step, oldOutputs: outputs, oldInputs: outputs }, "replacement");
   });

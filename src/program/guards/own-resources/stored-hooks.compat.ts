@@ -4,16 +4,16 @@
  * `hasObjectHooks` of the deletion guard (the last resource of every stack) says that all types have them.
  */
 import { types } from "../../../model/resource-types.ts";
+import type { StoredResources } from "../../../model/stored-resources.ts";
 import type { ProgramObjects } from "../../../operations/guards/own-objects/program-objects.ts";
 import { sendReport } from "../../../operations/hooks/hooks.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
 
-export function hasStoredHooks(state: State): boolean {
-  return Object.values(state).some(({ type, outputs }) => type === types.deletionGuard && outputs.hasObjectHooks);
+export function hasStoredHooks(state: StoredResources): boolean {
+  return Boolean(state.outputsOf(types.deletionGuard)?.hasObjectHooks);
 }
 
 /** Returns the output `hasObjectHooks` for the deletion guard, if the user has resources. */
-export function storedHooksRecord(objects: ProgramObjects, state: State): { hasObjectHooks?: true } {
+export function storedHooksRecord(objects: ProgramObjects, state: StoredResources): { hasObjectHooks?: true } {
   const hasOwn = objects.hasOwnWith(state);
   // New hooks change no resource, so tell `orrery up` not to end after its preview.
   if (hasOwn && !hasStoredHooks(state)) sendReport({ kind: "outdated-records" });

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../../addons/delivery/object-names.ts";
 import { awaitedLater } from "../../../model/observation.ts";
 import { isOfFamily, remoteComponents, types } from "../../../model/resource-types.ts";
-import { chainOf, nameOf, stackOf, urnOf } from "../../../model/urn.ts";
+import { chainOf, stackOf, urnOf } from "../../../model/urn.ts";
 import type { ProviderSettings } from "../../../operations/clients/provider-kubeconfig.ts";
 import type { PlannedObject, ProgramObjects } from "../../../operations/guards/own-objects/program-objects.ts";
 import { isPatch, objectOf, placeIn } from "../../../operations/guards/own-objects/resource-objects.ts";
@@ -24,9 +24,7 @@ function when<T>(value: Promise<T>, use: (value: T) => unknown): void {
 
 /** Must be called before any resource. */
 export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
-  const stored = objects.state.then(
-    (state) => new Set(Object.entries(state).map(([urn, { type }]) => type + nameOf(urn))),
-  );
+  const stored = objects.state.then((state) => new Set(Array.from(state, ({ type, name }) => type + name)));
   awaitedLater(stored);
   const references = new WeakMap<pulumi.ProviderResource, Promise<string>>();
   const referenceOf = (provider: pulumi.ProviderResource): Promise<string> => {

@@ -3,13 +3,10 @@ import { orrery } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
-import { nameOf } from "../../../model/urn.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
+import type { StoredResource, StoredResources } from "../../../model/stored-resources.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { checkEndpoints, describeEndpointProblem } from "../../../proxmox/group-access.ts";
 import { firewallName, hostOf, type StoredGroup, suffixOf } from "../../../proxmox/stored-groups.ts";
-
-export type Resource = State[string] & { urn: string };
 
 /** Refuses an endpoint that leads to the wrong hosts, or rejects its token. */
 export function endpointFindings(
@@ -32,22 +29,22 @@ export function endpointFindings(
 export async function checkFormerGroup(
   old: StoredGroup,
   { proxmox }: SharedConfig,
-  resources: Resource[],
+  resources: StoredResources,
   api: ProxmoxApi,
 ): Promise<Finding[]> {
   const [suffix, hosts] = [suffixOf(old), old.hosts.join(", ")];
-  const placed = resources.filter((each) => old.hosts.includes(hostOf(each) ?? ""));
+  const placed = resources.where((each) => old.hosts.includes(hostOf(each) ?? ""));
   const forget = `\`${orrery(`forget-host ${old.hosts.join(" ")}`)}\``;
   if (old.hosts.some((host) => proxmox.hosts[host])) {
     // The hosts have joined another group. Refuse to delete the old group's objects: its Pulumi provider now reaches
     // the other group, whose objects have the same names.
-    if (!resources.some((each) => isOfGroup(each, suffix))) return [];
+    if (![...resources].some((each) => isOfGroup(each, suffix))) return [];
     return refusals(
       `${hosts} had a separate endpoint, and the state still has its firewall or its mappings; run ${forget}, then \`up\` again`,
     );
   }
   const lost = `if it is lost for good, run ${forget}`;
-  const vms = placed.filter(({ type }) => type === types.vm).map(({ urn }) => nameOf(urn));
+  const vms = placed.ofType(types.vm).map(({ name }) => name);
   if (vms.length > 0) {
     return refusals(
       `${hosts} is no longer in proxmox.hosts, but still has the VMs of ${vms.join(", ")}; add it again until these nodes are removed, or ${lost}`,
@@ -55,7 +52,7 @@ export async function checkFormerGroup(
   }
   const { silent, problems } = await checkEndpoints(api);
   const [reason] = [...silent.values(), ...problems.map(({ message }) => message)];
-  if (reason && placed.length > 0) {
+  if (reason && !placed.isEmpty) {
     const text = `${hosts} is no longer in proxmox.hosts, but its boot images cannot be deleted (${reason}); keep it running with its token for this \`up\`, or ${lost}`;
     return [silent.size > 0 ? finding.unknown(text) : finding.refusal(text)];
   }
@@ -66,8 +63,7 @@ export async function checkFormerGroup(
  * Returns whether a resource is the firewall, a security group or a mapping of a group.
  * @param suffix ends the names of that group's resources, and can be empty
  */
-function isOfGroup({ type, urn, outputs }: Resource, suffix: string): boolean {
-  const name = nameOf(urn);
+function isOfGroup({ type, name, outputs }: StoredResource, suffix: string): boolean {
   if (type === types.securityGroup) return name.endsWith(`-security-group${suffix}`);
   if (type === types.localCommand) return name === `${firewallName}${suffix}`;
   return isOfFamily(type, "proxmox") && name === `mapping-${outputs.name}${suffix}`;

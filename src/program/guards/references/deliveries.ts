@@ -8,8 +8,7 @@ import { addonOfResource } from "../../../addons/delivery/object-names.ts";
 import { hasSameValues, inputsField } from "../../../addons/delivery/stored-inputs.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
-import { isOfFamily, types } from "../../../model/resource-types.ts";
-import { isPartOf } from "../../../model/urn.ts";
+import { types } from "../../../model/resource-types.ts";
 import { idOfObject, isPruneDisabled } from "../../../operations/observed/gitops-objects.ts";
 import { chartsOf } from "../../../operations/observed/owner-inventory.ts";
 import { gitChartStates } from "../../charts/changed-releases.ts";
@@ -84,10 +83,9 @@ export function ownChange(plan: PlatformPlan, deployed: Deployed, inGit?: InGit)
     get stored() {
       const ids = (objects: readonly Record<string, unknown>[]): Set<string> =>
         new Set(objects.filter(isObject).map(idOfObject));
-      const all = (deployed.resources?.() ?? []).filter(({ type }) => isOfFamily(type, "kubernetes"));
       return {
         ofOrrery: ids(storedObjects(deployed, types.platformAddons, types.downstreamClusters).outputs),
-        ofProgram: ids(all.map(({ outputs }) => outputs)),
+        ofProgram: ids(deployed.resources.objects()),
       };
     },
   };
@@ -117,14 +115,14 @@ function planned({ name, namespace, chart, values, objectsBefore, objects }: Add
 }
 
 function storedDeliveries(cluster: string, deployed: Deployed): Delivered[] {
-  const resources = (deployed.resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
-  const objects = resources.flatMap(({ name, outputs }) => {
+  const resources = deployed.resources.within(types.platformAddons);
+  const objects = [...resources].flatMap(({ name, outputs }) => {
     // Prefer the stored inputs, because the outputs also have the defaults of the API server.
     const object = [outputs[inputsField], outputs].find(isObject);
     const addon = object && addonOfResource(cluster, name, { kind: object.kind, ...object.metadata });
     return addon ? { addon, object } : [];
   });
-  const releases = resources.flatMap(({ type, outputs }) => (type === types.helmRelease ? [outputs] : []));
+  const releases = resources.ofType(types.helmRelease).map(({ outputs }) => outputs);
   const names = [
     ...storedObjects(deployed).addons,
     ...objects.map(({ addon }) => addon),

@@ -9,13 +9,14 @@ import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
 import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
+import { StoredResources } from "../../../model/stored-resources.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { blindSpot, mediaIn, readReferences } from "../../../proxmox/guest-references.ts";
 import { filesInDrivesOf } from "../../../proxmox/vms/vm-drive.ts";
 import { sharedStack } from "../../names.ts";
 import { type Guest, nodesWithVms, vmsOf, wrongBackendHint } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ConnectedGroup, ProxmoxGroups } from "../../proxmox-groups.ts";
-import { deployedIn, isEmpty, type State } from "../../read/deployed.ts";
+import { deployedIn, isEmpty } from "../../read/deployed.ts";
 import { listGuests } from "../../read/guests.ts";
 import { readStateOf } from "../../read/read-state.ts";
 import { canKeepRelease } from "../../shared/images.ts";
@@ -59,16 +60,15 @@ export async function checkForeignVms(
  * have no bridges of the zone. github.com/proxmox/qemu-server: a VM does not start without the image in its drive.
  */
 export async function checkLostResources(
-  state: State,
+  state: StoredResources,
   { clusters, shared }: StackFiles,
   proxmox: Proxmox,
   stacks: readonly string[],
 ): Promise<Finding[]> {
   const { hosts, storages } = shared.proxmox;
-  const resources = Object.values(state);
   const { zone } = storedSdn(state);
   const isRenamed = zone !== undefined && zone.id !== shared.sdn?.zone;
-  const images = resources
+  const images = [...state]
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
   // A removed host is often dead, so the clusters' states say which images are in the CD drives that cannot be read.
@@ -144,13 +144,13 @@ function statesOfPrograms(
   clusters: Clusters,
   stacks: readonly string[],
   onUnread?: (stack: string) => void,
-): Promise<State[]> {
+): Promise<StoredResources[]> {
   const others = stacks.filter((stack) => !(stack in clusters));
   return Promise.all(
     others.map(async (stack) => {
       const state = await observe(() => readStateOf(stack));
       if (!state.isKnown) onUnread?.(stack);
-      return state.isKnown ? state.value : {};
+      return state.isKnown ? state.value : StoredResources.none;
     }),
   );
 }
@@ -196,7 +196,7 @@ async function keepUnreadImages(shared: SharedConfig, { api }: Proxmox): Promise
 async function findUsers(clusters: Clusters, proxmox: Proxmox, known: readonly string[] = []) {
   const stacks = Object.keys(clusters).sort();
   const [guests, ...states] = await Promise.all([listGuests(proxmox.groups), ...stacks.map(readStateOf)]);
-  const users = stacks.filter((_, index) => !isEmpty(states[index] ?? {}));
+  const users = stacks.filter((_, index) => !isEmpty(states[index] ?? StoredResources.none));
   const names = users.flatMap((stack) => namesOf(stack, clusters[stack]));
   return { users, unknownVms: await unknownVmsIn(guests, [...names, ...known], proxmox) };
 }
@@ -237,9 +237,9 @@ export async function neededFiles(
 async function filesInDrives(
   clusters: Clusters,
   { api }: Proxmox,
-  others: readonly State[],
+  others: readonly StoredResources[],
 ): ReturnType<typeof filesInDrivesOf> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
-  const resources = [...states, ...others].flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
+  const resources = [...states, ...others].flatMap((state) => Array.from(state, ({ outputs }) => outputs));
   return filesInDrivesOf(resources, api);
 }

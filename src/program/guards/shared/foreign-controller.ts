@@ -4,7 +4,7 @@
  * and only its zone shows whether another controller has taken the name.
  */
 
-import { type ApiContext, outputsOf } from "../../../../components/network/api-resources.ts";
+import type { ApiContext } from "../../../../components/network/api-resources.ts";
 import { existingObjects } from "../../../../components/network/sdn-objects.ts";
 import { storedSdn } from "../../../../components/network/stored-sdn.ts";
 import { cliWithoutStack, orrery } from "../../../config/command-name.ts";
@@ -45,7 +45,7 @@ export async function checkForeignController(config: SharedConfig, context: ApiC
   if (!found) return [];
   // The resource `sdn-finalizer` is created after this check and before the controller, and the SDN isn't applied until
   // the controller is recorded. So a pending controller next to a stored finalizer is Orrery's leftover.
-  const hasStarted = outputsOf(context, types.sdnApplier, "sdn-finalizer") !== undefined;
+  const hasStarted = context.state.outputsOf(types.sdnApplier, "sdn-finalizer") !== undefined;
   if (hasStarted && found.state === "new" && Number(found.pending?.asn) === sdn.asn) return [];
   return refusals(
     `the SDN controller ${sdn.controller} already exists, and Orrery did not create it with this state; Proxmox VE allows only one EVPN controller, so delete it or remove \`sdn\`. If the state was lost, run \`${orrery("import shared")}\``,
@@ -71,7 +71,7 @@ export async function foreignControllerProblem(
   if (Number(asn) === config.sdn?.asn && isSameSet(peers, evpnPeers(config, peers))) return undefined;
   if (zone && (await existingObjects(api, [zone])).length > 0) return undefined;
   // The controller is Orrery's: the first `up` was interrupted before it applied the SDN.
-  if (found.state === "new" && !outputsOf(context, types.sdnApplier, "sdn-applier")) return undefined;
+  if (found.state === "new" && !context.state.outputsOf(types.sdnApplier, "sdn-applier")) return undefined;
   if (!zone && !found.state) {
     // The controller is still Orrery's if a removal was interrupted: the zone's deletion then stays pending, because
     // the SDN is only applied after the controller's deletion.

@@ -112,7 +112,7 @@ function threadHazards({ facts, shared }: ClusterPlan, deployed?: MaybeObserved)
   return facts.nodes.flatMap(({ name, vm }) => {
     const { threads } = shared.proxmox.hosts[vm?.host ?? ""] ?? {};
     if (!vm || threads === undefined || vm.cores <= threads) return [];
-    const { outputs } = deployed?.resources?.().find((each) => each.type === types.vm && each.name === name) ?? {};
+    const { outputs } = deployed?.resources.ofType(types.vm).find((each) => each.name === name) ?? {};
     const hosts = [outputs?.nodeName, deployed?.nodes.get(name)?.live?.host];
     const hasThem = hosts.includes(vm.host) && Number(valueAt(outputs, ["cpu", "cores"])) >= vm.cores;
     const problem = {

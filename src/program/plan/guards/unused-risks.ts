@@ -27,7 +27,7 @@ export function unusedRiskWarnings(
       );
       return !asked.includes(`acceptRisks.${key}`);
     },
-    up: (key: string): boolean => isUsedUp(key, storedGuardSettings(known?.resources?.() ?? [])),
+    up: (key: string): boolean => isUsedUp(key, known && storedGuardSettings(known.resources)),
     version: (key: string): boolean => {
       const [, cluster, addon, major, minor] =
         /-backup-(?:(.+)\/)?(openbao|seaweedfs|zitadel)-(\d+)-(\d+)$/.exec(key) ?? [];

@@ -9,15 +9,15 @@ import { FirewallLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewallLegac
 import { IpsetLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/ipsetLegacy.js";
 import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
 import type * as pulumi from "@pulumi/pulumi";
-import { type ApiContext, outputsOf } from "../../../../components/network/api-resources.ts";
+import type { ApiContext } from "../../../../components/network/api-resources.ts";
 import { types } from "../../../model/resource-types.ts";
 import type { FormerFirewall } from "./take-over.compat.ts";
 
 function storedIn(context: ApiContext) {
   return {
-    options: outputsOf(context, types.clusterFirewall, "firewall"),
-    set: outputsOf(context, types.ipSet, "management"),
-    rules: outputsOf(context, types.firewallRules, "host-rules"),
+    options: context.state.outputsOf(types.clusterFirewall, "firewall"),
+    set: context.state.outputsOf(types.ipSet, "management"),
+    rules: context.state.outputsOf(types.firewallRules, "host-rules"),
   };
 }
 

@@ -25,6 +25,7 @@ import {
 } from "../../../../src/program/guards/owners/findings.ts";
 import { type ClusterPlan, planCluster } from "../../../../src/program/plan/plan.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 import { configOf, factsOf } from "../../../unit/addons/facts.ts";
 import { fluxBootstrap, installByHand } from "../../support/other-tools.ts";
 import { TestRepository } from "../../support/repository.ts";
@@ -118,7 +119,8 @@ describe("the owners of what an add-on would write", () => {
       const site = { shared: { ...shared, backup: siteBackup.parse(ownBackupSettings) }, clusters: { x } };
       return planCluster("x", site, { keepsBuiltInBarman });
     };
-    const why = (plan: ClusterPlan, deployed: object = { isBootstrapped: true }): Promise<string | undefined> =>
+    const running = { isBootstrapped: true, resources: stateOf() };
+    const why = (plan: ClusterPlan, deployed: object = running): Promise<string | undefined> =>
       whyNoPlugin(plan, deployed as Deployed, (request) => readInventory(kubectl, request));
 
     it("leaves the plugin out if another tool has installed it, and the stack file does not name it", async () => {
@@ -140,7 +142,7 @@ describe("the owners of what an add-on would write", () => {
     it("rebuilds a cluster with the Barman that it had", async () => {
       const lost = ({ addons, backups }: ClusterPlan): object => ({
         isRebuilt: true,
-        resources: () => [{ urn: "guard", type: types.deletionGuard, outputs: { nodes: [], addons, backups } }],
+        resources: stateOf({ guard: { type: types.deletionGuard, outputs: { nodes: [], addons, backups } } }),
       });
       assert.match(String(await why(planWith(), lost(planWith({}, true)))), /the lost cluster did not have it/);
       assert.equal(await why(planWith(), lost(planWith())), undefined);

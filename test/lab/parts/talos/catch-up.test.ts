@@ -20,9 +20,7 @@ describe("the search for nodes that are behind their release", () => {
     marks = {},
     isInUpgrade = false,
   ): Promise<{ behind: string[]; calls: number; text: string }> {
-    const seen = await new LiveCluster(rig.options.cluster)
-      .connect()
-      .then(async ({ kubernetes }) => kubernetes.nodes());
+    const seen = await new LiveCluster(rig.options.cluster).kubernetes.nodes();
     const nodes = new Map([
       ["node21", { talos, kubernetes: "1.31.4", installer: installerOf(talos), isDeployed: true }],
     ]);
@@ -107,7 +105,7 @@ describe("a control plane that was rolled back", () => {
       upgrade: (_, { skipsKubernetes }) => new Upgrade({ ...options, isNew, skipsKubernetes }).run().then(afterUpgrade),
       report: () => {},
     });
-    const seen = await new LiveCluster(options.cluster).connect().then(async ({ kubernetes }) => kubernetes.nodes());
+    const seen = await new LiveCluster(options.cluster).kubernetes.nodes();
     const behind = await catchUp.find(seen);
     if (behind.length > 0) await catchUp.run(behind);
     return behind.map(({ name }) => name);

@@ -13,7 +13,8 @@ describe("the steps of the gate", () => {
   afterEach(() => rig.close());
 
   const nodeOf = (name: string) => rig.options.cluster.nodes.find((node) => node.name === name) ?? assert.fail();
-  const withTools = (work) => new LiveCluster(rig.options.cluster).connect().then(work);
+  const live = () => new LiveCluster(rig.options.cluster);
+  const withTools = (work) => live().connect().then(work);
   const powerOff = (name: string) => rig.lab.talos.api.machines.powerOff(rig.machineOf(name).hardware.key);
   const gateWith = (options = {}) => new Gate({ ...rig.options, healthTimeoutSeconds: 10, ...options });
   /** Replicas that never recover. */
@@ -55,9 +56,9 @@ describe("the steps of the gate", () => {
 
   it("notes the boot and the containers that must be gone after a reboot", async () => {
     const update = { reboot: true, cordoned: false };
-    const read = () => withTools(async ({ kubernetes }) => Promise.all([kubernetes.nodes(), kubernetes.mirrorPods()]));
+    const { kubernetes } = live();
     await withTools((tools) => gateWith().enter(nodeOf("node12"), tools, update, { trial: "none" }));
-    const [nodes, pods] = await read();
+    const [nodes, pods] = await Promise.all([kubernetes.nodes(), kubernetes.mirrorPods()]);
     const { bootId, pending } = nodes.find(({ name }) => name === "node12");
     assert.deepEqual(
       [update.before.bootId, update.before.containers, pending],
@@ -95,7 +96,7 @@ describe("the steps of the gate", () => {
   });
 
   it("keeps the cordon of a user through a change of the VM", async () => {
-    await withTools(async ({ kubectl }) => kubectl("cordon", "node21"));
+    await live().kubectl("cordon", "node21");
     const gate = gateWith();
     await withTools((tools) => gate.enterWithVm(nodeOf("node21"), tools, { isDrained: false }));
     await gate.leave("node21");
@@ -128,7 +129,7 @@ describe("the steps of the gate", () => {
   });
 
   it("refuses the reboot of a node whose Talos API does not answer, unless the user cuts its power", async () => {
-    await withTools(async ({ kubernetes }) => kubernetes.nodes());
+    await live().kubernetes.nodes();
     powerOff("node21");
     await assert.rejects(enter(gateWith(), "node21", { reboot: true }), /node21 was not changed/);
     assert.deepEqual(rig.events("node.cordon"), []);

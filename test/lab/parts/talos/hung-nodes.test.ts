@@ -11,7 +11,7 @@ describe("a power cycle", () => {
   async function hang(suffixes: number[], ...names: string[]): Promise<void> {
     rig = await openRig("v1.13.9", suffixes);
     // The lab registers the nodes at the first request.
-    await new LiveCluster(rig.options.cluster).connect().then(async ({ kubernetes }) => kubernetes.nodes());
+    await new LiveCluster(rig.options.cluster).kubernetes.nodes();
     for (const name of names) rig.lab.talos.power.powerOff(rig.machineOf(name).hardware.key);
     await rig.lab.world.clock.sleep(120_000);
   }

@@ -22,9 +22,8 @@ describe("PVCs whose copies are gone", () => {
   afterEach(() => rig.close());
 
   async function causes(items: BackupItem[] = [], cluster: RunningCluster = rig.options.cluster): Promise<string> {
-    const found = await new LiveCluster(rig.options.cluster)
-      .connect()
-      .then(async (tools) => readLostCauses(cluster, tools.kubectl, { cluster: "luna", items }));
+    const { kubectl } = new LiveCluster(rig.options.cluster);
+    const found = await readLostCauses(cluster, kubectl, { cluster: "luna", items });
     return found.map(({ state, object, reason, next }) => `${state} ${object}: ${reason}; ${next}`).join("\n");
   }
 
@@ -102,7 +101,7 @@ describe("PVCs whose copies are gone", () => {
     const { cluster } = rig.options;
     const without = { ...cluster, nodes: cluster.nodes.filter(({ name }) => name !== "node21") };
     assert.deepEqual([await causes(), await causes([], without)], ["", ""]);
-    await new LiveCluster(cluster).connect().then(async (tools) => tools.kubectl("delete", "node", "node21"));
+    await new LiveCluster(cluster).kubectl("delete", "node", "node21");
     assert.equal(await causes(), "");
     assert.match(await causes([], without), /on node21, which the cluster no longer has/);
   });
@@ -134,10 +133,7 @@ describe("PVCs whose copies are gone", () => {
     it("are kept, and get no restore, while Talos cannot mount a volume that it calls ready", async () => {
       const machine = rig.machineOf("node21");
       const data = rig.kubernetes().get("v1", "PersistentVolumeClaim", "data", namespace) as ClaimObject;
-      const isLost = () =>
-        new LiveCluster(rig.options.cluster)
-          .connect()
-          .then(async (tools) => isLostClaim(data, rig.options.cluster, tools.kubectl));
+      const isLost = () => isLostClaim(data, rig.options.cluster, new LiveCluster(rig.options.cluster).kubectl);
       machine.mountFaults = { "u-archive": "error repairing: exit status 2" };
       const error = 'is not mounted: failed to mount "u-archive": error repairing: exit status 2';
       assert.deepEqual(await reasons(), [`its user volume archive ${error}`, `its user volume bulk ${error}`]);

@@ -43,11 +43,9 @@ describe("the maintenance of a host", () => {
   it("lists the PVCs that only the nodes of the host can use", async () => {
     const api = rig.kubernetes();
     const zone = "topology.kubernetes.io/zone";
-    await new LiveCluster(rig.hosted.cluster).connect().then(async (tools) => {
-      const { kubectl } = tools;
-      for (const { name } of rig.hosted.cluster.nodes)
-        await kubectl("label", "node", name, `${zone}=${rig.vmOf(name).host}`, "--overwrite");
-    });
+    const { kubectl } = new LiveCluster(rig.hosted.cluster);
+    for (const { name } of rig.hosted.cluster.nodes)
+      await kubectl("label", "node", name, `${zone}=${rig.vmOf(name).host}`, "--overwrite");
     for (const [name, values] of Object.entries({ here: ["pve01"], there: ["pve02"], both: ["pve01", "pve02"] })) {
       const nodeAffinity = {
         required: { nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: "In", values }] }] },

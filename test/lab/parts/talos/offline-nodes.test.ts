@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { outage } from "../../../../src/lab/talos/outages.ts";
 import { nodeOf } from "../../../../src/operations/clients/cluster-description.ts";
-import type { KubernetesNodes } from "../../../../src/operations/clients/kubernetes-nodes.ts";
 import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { Removal } from "../../../../src/operations/nodes/removal.ts";
@@ -18,9 +17,8 @@ describe("an offline node", () => {
   });
   afterEach(() => rig.close());
 
-  const withApi = <T>(work: (api: KubernetesNodes) => Promise<T>) =>
-    new LiveCluster(rig.options.cluster).connect().then(async ({ kubernetes }) => work(kubernetes));
-  const seen = () => withApi((api) => api.nodes());
+  const kubernetes = () => new LiveCluster(rig.options.cluster).kubernetes;
+  const seen = () => kubernetes().nodes();
   const worker = async () => (await seen()).find(({ name }) => name === "node21") ?? assert.fail();
   const stop = (name: string) => outage("crash", [rig.machineOf(name).hardware.key], 1e9)(rig.lab.world.clock);
 
@@ -70,7 +68,7 @@ describe("an offline node", () => {
   });
 
   it("takes over the cordon of a run, and keeps it until it has the cluster's system and configuration", async () => {
-    await withApi((api) => api.cordon("node21"));
+    await kubernetes().cordon("node21");
     await new SetAside(without("node21")).run();
     await new Gate(rig.options).reboot("node21");
     const next = { talos: "v1.12.5", kubernetes: "1.31.4", installer: installerOf("v1.12.5"), isDeployed: true };

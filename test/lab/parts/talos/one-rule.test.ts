@@ -43,7 +43,7 @@ describe("a worker that was edited", () => {
   const worker = { name: "node21", role: "worker", address: address(21) } as const;
   const cluster = () => ({ ...rig.options.cluster, nodes: [...rig.options.cluster.nodes, worker] });
   const withTools = <T>(work: (tools: Tools) => Promise<T>) => new LiveCluster(cluster()).connect().then(work);
-  const kubectl = (...args: string[]) => withTools(async (tools) => tools.kubectl(...args));
+  const kubectl = (...args: string[]) => new LiveCluster(cluster()).kubectl(...args);
   const remaining = async () => (await findRemaining({ stack: "luna", cluster: cluster() })).map(describeRemaining);
   const disksOf = ({ disks = [40] }: File) =>
     disks.map((sizeGiB, index) => ({
@@ -74,7 +74,7 @@ describe("a worker that was edited", () => {
       planned: [{ ...node, settings: file }],
     });
   }
-  const seen = () => withTools(async (tools) => tools.kubernetes.nodes());
+  const seen = () => new LiveCluster(cluster()).kubernetes.nodes();
 
   async function create(file: File, suffix = 21): Promise<void> {
     const hardware = { disks: disksOf(file), bootImage: { talosVersion: talos, schematic: "0", platform: "nocloud" } };

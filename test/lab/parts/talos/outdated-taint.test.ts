@@ -6,11 +6,9 @@ import { openRig, type Rig } from "./operations-rig.ts";
 describe("the taint of outdated nodes", () => {
   let rig: Rig;
   const withTools = (work) => new LiveCluster(rig.options.cluster).connect().then(work);
-  const taints = () =>
-    withTools(async ({ kubernetes }) =>
-      (await kubernetes.objects()).flatMap(({ metadata, spec }) =>
-        spec.taints.filter(({ effect }) => effect === "PreferNoSchedule").map(({ key }) => `${metadata.name} ${key}`),
-      ),
+  const taints = async () =>
+    (await new LiveCluster(rig.options.cluster).kubernetes.objects()).flatMap(({ metadata, spec }) =>
+      spec.taints.filter(({ effect }) => effect === "PreferNoSchedule").map(({ key }) => `${metadata.name} ${key}`),
     );
 
   beforeEach(async () => {

@@ -21,7 +21,7 @@ describe("steps that are left in a cluster", () => {
   /** Runs the command of kubectl in a text. */
   const follow = (text = "") => {
     const words = /`kubectl ([^`]*)`/.exec(text)?.[1]?.replaceAll("'", "").split(" ") ?? assert.fail(text);
-    return new LiveCluster(rig.options.cluster).connect().then(async (tools) => tools.kubectl(...words));
+    return new LiveCluster(rig.options.cluster).kubectl(...words);
   };
 
   describe("with Longhorn", () => {

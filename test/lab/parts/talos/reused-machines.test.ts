@@ -40,7 +40,7 @@ describe("a machine that has kept an older Talos", () => {
       upgrade: (_, scope) => new Upgrade({ ...options, ...scope, isNew: (name) => name !== "node21" }).run(),
       report: () => {},
     });
-    const behind = await catchUp.find(await tools.connect().then(async ({ kubernetes }) => kubernetes.nodes()));
+    const behind = await catchUp.find(await tools.kubernetes.nodes());
     if (behind.length > 0) await catchUp.run(behind);
     catchUp.requireFinished();
     return behind.map(({ name }) => name);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Deployed } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { healthProblem } from "../../../../src/operations/observed/deployed-nodes.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
@@ -15,6 +16,7 @@ describe("the cluster that another one waits for", () => {
       release: { talos: cluster.talos },
       nodes: new Map(cluster.nodes.map(({ name, address, role }) => [name, { address, role }])),
       talosconfig: () => talosconfig,
+      resources: StoredResources.none,
     } as unknown as Deployed;
     assert.equal(await healthProblem("luna", deployed, { talos: "v1.13.8", kubernetes: "1.31.0" }), undefined);
     assert.equal(

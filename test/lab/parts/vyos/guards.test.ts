@@ -9,6 +9,7 @@ import { vyosPlan } from "../../../../src/features/router/resources/router.ts";
 import { configureRouter } from "../../../../src/features/router/resources/router-command.ts";
 import { routerScript } from "../../../../src/features/router/resources/router-script.ts";
 import { textsOf } from "../../../../src/model/findings.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
 import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
@@ -32,7 +33,7 @@ describe("the guards of a router", () => {
   const plan = vyosPlan({ ...planOf().facts, hostAddresses: [], router: routerConfig });
   const earlier = routerState(earlierScript(plan));
 
-  async function checkLines(state = {}) {
+  async function checkLines(state = StoredResources.none) {
     const { result } = await runMocked(() => {
       pulumi.runtime.setConfig("orrery:routerKey", "key");
       return checkRouterLines(planOf(), state).finally(() => pulumi.runtime.setAllConfig({}));
@@ -40,11 +41,12 @@ describe("the guards of a router", () => {
     return result;
   }
   const checkRemoved = (next, state = earlier) => checkRemovedRouters(next, state);
-  function up(network: object, state = {}): Promise<void> {
+  function up(network: object, state = StoredResources.none): Promise<void> {
     const planned = planCluster("x", { shared, clusters: { x: planOf(network).config } });
     return withHooks(() => {
       pulumi.runtime.setConfig("orrery:routerKey", "key");
-      return checkUp(planned, deployedIn({}), { state }).finally(() => pulumi.runtime.setAllConfig({}));
+      const deployed = deployedIn(StoredResources.none);
+      return checkUp(planned, deployed, { state }).finally(() => pulumi.runtime.setAllConfig({}));
     });
   }
   async function deployEarlier(hasForeignLine: boolean): Promise<void> {
@@ -139,8 +141,8 @@ describe("the guards of a router", () => {
   });
 
   it("take the consent for one router as none for that of the downstream clusters", async () => {
-    const [[urn, step]] = Object.entries(earlier);
-    const state = { [urn.replace("x-router", "x-downstream-router")]: step };
+    const [step] = earlier;
+    const state = StoredResources.of([{ ...step, urn: step.urn.replace("x-router", "x-downstream-router") }]);
     lab.router().port = 2222;
     assert.equal((await checkRemoved(planOf(undefined, ["network.router"]), state))[0].kind, "unknown");
     assert.deepEqual(await checkRemoved(planOf(undefined, ["downstream.network.router"]), state), []);

@@ -6,6 +6,7 @@ import { destroyedRoutersCheck } from "../../../../src/features/router/guards/ro
 import { vyosPlan } from "../../../../src/features/router/resources/router.ts";
 import { changedLines, nextScript } from "../../../../src/features/router/resources/router-record.ts";
 import { routerScript } from "../../../../src/features/router/resources/router-script.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
 import {
   earlierScript,
@@ -259,8 +260,9 @@ describe("the lines of others on a router", () => {
   it("stop a destroy before it starts if the scripts of 1.8 would delete the last DHCP network", async () => {
     const [own, downstream] = [await deploy(clusterPlan(), scriptOf18), await deploy(downstreamPlan(), scriptOf18)];
     const problemWith = (...scripts: string[]) => {
-      const steps = scripts.flatMap((script) => Object.entries(routerState(script)));
-      return destroyedRoutersCheck(Object.fromEntries(steps.map(([urn, step], index) => [urn + index, step])), [])();
+      const steps = scripts.flatMap((script) => [...routerState(script)]);
+      const state = StoredResources.of(steps.map((step, index) => ({ ...step, urn: step.urn + index })));
+      return destroyedRoutersCheck(state, [])();
     };
     assert.equal(await problemWith(own, downstream), undefined);
     await add([`${server} hostfile-update`]);

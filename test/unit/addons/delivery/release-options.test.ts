@@ -4,6 +4,8 @@ import { awaitsDefinition } from "../../../../src/addons/delivery/new-definition
 import { releaseOptions, withResetProfiles } from "../../../../src/addons/delivery/release-options.ts";
 import { sveltosChart } from "../../../../src/features/gitops/delivery/sveltos.ts";
 import { types } from "../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
+import { urnOf } from "../../../../src/model/urn.ts";
 import type { Revision } from "../../../../src/operations/addons/revisions.ts";
 
 const chart = { repository: "https://charts.example.net", name: "shop", version: "1.0.0" };
@@ -34,7 +36,8 @@ describe("the options of a Helm release without values", () => {
 
   function optionsOf(inputs: Values, inRecord?: Values, newest?: Revision) {
     const outputs = { values: inRecord, __inputs: { ...deployed, ...inputs } };
-    const resources = () => [{ urn: "", name: "x-shop", type: types.helmRelease, outputs }];
+    const urn = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, types.helmRelease], "x-shop");
+    const resources = StoredResources.of([{ urn, type: types.helmRelease, outputs }]);
     return releaseOptions("x", [shop], { resources }, newest && (() => newest)).get("shop") ?? assert.fail();
   }
 

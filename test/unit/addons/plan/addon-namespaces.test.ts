@@ -9,6 +9,7 @@ import { movedAddonProblem } from "../../../../src/features/gitops/cli/render/re
 import { addonWarnings } from "../../../../src/program/plan/guards/upgrades/version-changes.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { variations } from "../../../../tools/charts/variations.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 import { planned, refused, storage } from "../../catalogue/planned.ts";
 import { configOf, factsOf } from "../facts.ts";
 
@@ -153,7 +154,7 @@ describe("namespaces of add-ons", () => {
   it("cannot change while the add-on is deployed", () => {
     const urn = "urn:pulumi:sol::orrery::orrery:index:PlatformAddons$kubernetes:helm.sh/v3:Release::sol-openebs";
     const outputs = { name: "openebs", namespace: "openebs" };
-    const deployed = deployedIn({ [urn]: { type: "kubernetes:helm.sh/v3:Release", outputs } });
+    const deployed = deployedIn(stateOf({ [urn]: { type: "kubernetes:helm.sh/v3:Release", outputs } }));
     const problems = (configured: unknown) => dataProblems(deployed, [planned("sol", "openebs", configured)]);
     assert.deepEqual(problems(true), []);
     assert.deepEqual(

@@ -3,6 +3,7 @@ import { engineObjectsOf } from "../../../../src/addons/delivery/engine-objects.
 import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
 import { dataProblems } from "../../../../src/addons/plan/fixed-settings.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 import { storage } from "../../catalogue/planned.ts";
 import { configOf, factsOf } from "../facts.ts";
 
@@ -42,9 +43,9 @@ describe("settings of add-ons with data", () => {
     const prefix = "urn:pulumi:sol::orrery::orrery:index:PlatformAddons$kubernetes:any:Kind::sol";
     const state = [...installed, ...objectsBefore].map((outputs, index) => [
       `${prefix}-${index}`,
-      { type: "any", outputs },
+      { type: "kubernetes:any:Kind", outputs },
     ]);
-    const deployed = deployedIn(Object.fromEntries(state));
+    const deployed = deployedIn(stateOf(Object.fromEntries(state)));
     return dataProblems(deployed, plan(name, after, next, newValues)).map(({ path, message }) => `${path}: ${message}`);
   }
 

@@ -6,6 +6,7 @@ import { postgresCluster } from "../../../../src/addons/postgres.ts";
 import { type ClusterConfig, readStackFiles } from "../../../../src/config/index.ts";
 import type { Deployed } from "../../../../src/model/facts.ts";
 import { planCluster } from "../../../../src/program/plan/plan.ts";
+import { stateWithObjects } from "../../../support/stored-state.ts";
 
 describe("copies of data on different hosts", () => {
   const files = readStackFiles(resolve(import.meta.dirname, "../../../lab/cases/ceph-copies-on-one-host"));
@@ -16,7 +17,7 @@ describe("copies of data on different hosts", () => {
   const stateWith = (addon?: AddonPlan) =>
     ({
       chartOf: () => addon,
-      resources: () => addon?.objectsBefore.map((outputs) => ({ outputs })) ?? [],
+      resources: stateWithObjects(addon?.objectsBefore ?? []),
     }) as unknown as Deployed;
   const plan = (addon: AddonPlan, stored?: AddonPlan, own: Partial<ClusterConfig> = {}, nodes = facts.nodes) =>
     withHostSpread([addon], { ...config, ...own }, { ...facts, nodes }, stateWith(stored))[0] ?? assert.fail();

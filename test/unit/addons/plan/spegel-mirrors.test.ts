@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { AddonPlan, Values } from "../../../../src/addons/addon.ts";
 import { referenceTo } from "../../../../src/config/secret-text.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { settingAt } from "../../../../src/talos/config/patches/stack-patches.ts";
@@ -28,7 +29,7 @@ function valueIn(addons: readonly AddonPlan[] | undefined, path: string, addon =
 }
 
 function accepted(changes: Values, path = "spegel.mirroredRegistries", addon?: string): unknown {
-  const { plan, problems } = check(changes, {}, deployedIn({}));
+  const { plan, problems } = check(changes, {}, deployedIn(StoredResources.none));
   assert.deepEqual(problems, []);
   return valueIn(plan.addons, path, addon);
 }
@@ -101,7 +102,7 @@ describe("Spegel beside registry mirrors", () => {
   it("gets one target with IPv6 first, which needs Kubernetes 1.34", () => {
     assert.equal(accepted(cluster(hub), "service.registry.usePreferSameNodeTrafficDistribution"), true);
     assert.equal(accepted(cluster(hub), "loadBalancer.serviceTopology", "cilium"), true);
-    const { problems } = check(cluster({}), { kubernetes: "1.33.5" }, deployedIn({}));
+    const { problems } = check(cluster({}), { kubernetes: "1.33.5" }, deployedIn(StoredResources.none));
     assert.match(problems.join(), /^addons.spegel: writes registry files that containerd rejects/);
   });
 
@@ -147,7 +148,7 @@ describe("Spegel beside registry mirrors", () => {
     },
   ]) {
     it(`is refused unless it already runs: ${title}`, () => {
-      for (const before of [deployedIn({}), deploy(wrong)]) {
+      for (const before of [deployedIn(StoredResources.none), deploy(wrong)]) {
         assert.match(check(wrong, {}, before).problems.join("\n"), new RegExp(`^addons.spegel: .*${title}.*$`));
       }
       const running = check(wrong, {}, { ...deploy(wrong), chartOf: () => ({ delivery: "direct", values: {} }) });

@@ -5,6 +5,7 @@ import { newestDefaults } from "../../../../src/config/defaults.ts";
 import { readStackFiles } from "../../../../src/config/load.ts";
 import { types } from "../../../../src/model/resource-types.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 
 describe("outdated and the defaults", () => {
   const site = defaultsSite();
@@ -52,7 +53,8 @@ describe("outdated and the defaults", () => {
     site.up("a", { openbao: "0.29.6" });
     const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:helm.sh/v3:Release::openbao`;
     const outputs = { name: "openbao", version: "0.29.6", values: { server: {} } };
-    Object.assign(site.deployed.get("a") ?? {}, { resources: () => [{ urn, outputs }] });
+    const resources = stateOf({ [urn]: { type: types.helmRelease, outputs } });
+    Object.assign(site.deployed.get("a") ?? {}, { resources });
     assert.match(
       String((await run("deployed")).skipped),
       /openbao was not written, because a has 2.6.3 from the chart/,

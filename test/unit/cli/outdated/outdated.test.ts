@@ -11,6 +11,7 @@ import { outdatedText } from "../../../../src/cli/outdated/text.ts";
 import { partsOf } from "../../../../src/cli/outdated/versioned-parts.ts";
 import { readStackFiles } from "../../../../src/config/load.ts";
 import type { Deployed } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { fleet } from "../../../support/fleet.ts";
@@ -58,7 +59,7 @@ describe("outdated", () => {
       writeFileSync(path(stack), stringify({ config: { "orrery:cluster": cluster } }));
       const plan = planCluster(stack, readStackFiles(folder));
       deployed.set(stack, {
-        ...deployedIn({}),
+        ...deployedIn(StoredResources.none),
         release: { ...plan.facts.release, name: "stable" },
         outputs: () => ({ addons: plan.addons }),
       });

@@ -6,6 +6,7 @@ import { mock } from "node:test";
 import type { EngineStack } from "../../../../src/cli/engine/engine.ts";
 import { clearLastUp, isUpToDate, recordUp } from "../../../../src/cli/run/last-up.ts";
 import type { StackRun } from "../../../../src/cli/run/stack-run.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { issueCertificate } from "../../../../src/operations/certificates/client-certificate.ts";
 import { certificate, key } from "../../proxmox/test-certificate.ts";
 
@@ -39,7 +40,7 @@ describe("cli/last-up", () => {
     const stack = {
       opened,
       mode: { kind: "up" },
-      deployed: {},
+      deployed: { resources: StoredResources.none },
       state: { read: async () => opened },
       tag: async (key: string) => tags.get(key),
       setTag: async (key: string, value?: string) => tags.set(key, value),

@@ -8,6 +8,7 @@ import {
 } from "../../../../components/network/sdn-users.ts";
 import { types } from "../../../../src/model/resource-types.ts";
 import { mediaIn } from "../../../../src/proxmox/guest-references.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 
 const office: SdnObject = { kind: "vnet", id: "office", values: { zone: "evpn", tag: "200" } };
 const zone: SdnObject = { kind: "zone", id: "evpn", values: { controller: "ctl", "vrf-vxlan": "4096" } };
@@ -111,12 +112,12 @@ describe("the deletion of a VNet", () => {
   });
 
   it("takes the VMs and containers of a state as those that its destroy deletes", () => {
-    const state = {
+    const state = stateOf({
       node: { type: types.vm, outputs: { vmId: 1 } },
       container: { type: types.vm.replace(/\w+$/, "ContainerLegacy"), outputs: { vmId: 2 } },
       firewall: { type: types.firewallRules, outputs: { vmId: 3 } },
       otherCloud: { type: "cloud:index/vm:Vm", outputs: { vmId: 4 } },
-    };
+    });
     assert.deepEqual([storedGuestIds(state), storedGuestIds(state, (urn) => urn === "node")], [[1, 2], [1]]);
   });
 

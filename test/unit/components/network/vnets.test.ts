@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import type { SharedConfig } from "../../../../src/config/index.ts";
 import { vnetProblems, vnets } from "../../../../src/config/vnets.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { DeployedStack } from "../../../../src/operations/guards/deployed-stack.ts";
 import { evpnZone } from "../../../../src/program/shared/sdn.ts";
 import { ProxmoxApi } from "../../../../src/proxmox/api.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { testShared } from "../../../support/site.ts";
 
-const context = () => ({ api: new ProxmoxApi({ insecure: false }, {}), state: {}, deployed: new DeployedStack() });
+const context = () => ({
+  api: new ProxmoxApi({ insecure: false }, {}),
+  state: StoredResources.none,
+  deployed: new DeployedStack(),
+});
 const office = { vni: 200, subnets: [{ cidr: "10.200.0.0/24", gateway: "10.200.0.254" }] };
 
 describe("VNets without a cluster", () => {

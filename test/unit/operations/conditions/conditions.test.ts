@@ -11,6 +11,7 @@ import {
   table,
   wayOut,
 } from "../../../../src/operations/conditions/table.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 
 type Live = Partial<NonNullable<DeployedNode["live"]>>;
 
@@ -23,10 +24,10 @@ function read(vms: Record<string, Live>, others: string[] = []): Condition[] {
   const usual = { host: "pve1", isOffline: false, isRunning: true, isShutDown: false };
   const nodes = new Map(Object.entries(vms).map(([name, live]) => [name, { live: { ...usual, ...live } }]));
   const offlineHosts = [...nodes.values()].flatMap(({ live }) => (live.isOffline ? live.host : []));
-  const resources = [
-    ...(others.includes("rotation") ? [rotation] : []),
-    ...(others.includes("import") ? [{ type: types.unfinishedImport }] : []),
-  ];
+  const resources = stateOf({
+    ...(others.includes("rotation") && { rotation }),
+    ...(others.includes("import") && { import: { type: types.unfinishedImport } }),
+  });
   const upgradingTo = others.includes("upgrade") ? { talos: "v1.14.1", kubernetes: "1.35.1" } : undefined;
   const restore = others.includes("restore") ? { startedAt: "noon", snapshot: "it's here.db" } : undefined;
   return conditionsOf("luna", { resources, deployed: { nodes, upgradingTo, offlineHosts }, restore });

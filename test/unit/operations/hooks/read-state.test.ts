@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { secretValue } from "../../../../src/lab/protocol/properties.ts";
-import { readState, type State } from "../../../../src/operations/hooks/read-state.ts";
+import type { StoredResources } from "../../../../src/model/stored-resources.ts";
+import { readState } from "../../../../src/operations/hooks/read-state.ts";
 import { runMocked } from "../../../support/mocks.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 
-const outputs: State = { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: {} } };
+const outputs = { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: {} } };
 const torn = "failed to load checkpoint: EOF";
 
 /** Returns the state or the error, after the engine has answered with the given errors. */
-async function readAfter(errors: string[]): Promise<State | string> {
+async function readAfter(errors: string[]): Promise<StoredResources | string> {
   const { result } = await runMocked(() => readState("luna").catch(String), {}, "luna", {
     "pulumi:pulumi:readStackResourceOutputs": () => {
       const details = errors.shift();
@@ -20,20 +22,17 @@ async function readAfter(errors: string[]): Promise<State | string> {
 
 describe("readState", () => {
   it("reads again while the engine writes the checkpoint", async () => {
-    assert.deepEqual(await readAfter([torn, torn]), outputs);
+    assert.deepEqual([...(await readAfter([torn, torn]))], [...stateOf(outputs)]);
   });
 
   it("unwraps secrets inside other secrets", async () => {
-    const stateWith = (mark: (value: unknown) => unknown): State => ({
+    const stateWith = (mark: (value: unknown) => unknown) => ({
       "urn:pulumi:x": { type: "x", outputs: { __inputs: mark({ values: mark({ users: [mark("password")] }) }) } },
     });
     const { result } = await runMocked(() => readState("luna"), {}, "luna", {
       "pulumi:pulumi:readStackResourceOutputs": () => ({ outputs: stateWith(secretValue) }),
     });
-    assert.deepEqual(
-      result,
-      stateWith((value) => value),
-    );
+    assert.deepEqual([...result], [...stateOf(stateWith((value) => value))]);
   });
 
   it("names the version to install if the engine no longer has the function", async () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { UpgradeHooks } from "../../../../src/operations/nodes/upgrade-hooks.ts";
 import { sha256 } from "../../../../src/util/checksums.ts";
 import { runMocked } from "../../../support/mocks.ts";
@@ -22,6 +23,7 @@ describe("the hook of a cluster's upgrade resource", () => {
         deployed: {
           release,
           urns: [],
+          resources: StoredResources.none,
           nodes: new Map([["xwk01", { address: "a", configurationHash: sha256("stored") }]]),
         },
         systems: {

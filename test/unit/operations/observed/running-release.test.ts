@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Deployed } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { withRunningVersions } from "../../../../src/operations/observed/running-release.ts";
 import { FakeTools } from "../fake-tools.ts";
 
@@ -30,6 +31,7 @@ describe("withRunningVersions", () => {
       clusterNames: ["luna"],
       hasSecrets: true,
       urns: [],
+      resources: StoredResources.none,
       upgradingTo,
       talosconfig: () => "context: luna",
     };

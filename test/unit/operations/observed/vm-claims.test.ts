@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { types } from "../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../src/model/urn.ts";
 import {
   claimOf,
@@ -16,7 +17,12 @@ const resource = (type: string, outputs: object, { name = "wk", parent = types.t
   ...{ type, name, outputs },
 });
 const state = ({ nodes = {}, resources = [], ...more }: Record<string, unknown> = {}) =>
-  ({ nodes: new Map(Object.entries(nodes)), clusterNames: [], resources: () => resources, ...more }) as never;
+  ({
+    nodes: new Map(Object.entries(nodes)),
+    clusterNames: [],
+    resources: StoredResources.of(resources),
+    ...more,
+  }) as never;
 const derivedMac = "bc:24:11:05:00:21";
 
 describe("the VM ID that a resource acts on", () => {

@@ -11,10 +11,13 @@ import { types } from "../../../../src/model/resource-types.ts";
 import { chartsToRecord } from "../../../../src/program/charts/addon-records.ts";
 import { chartRecords } from "../../../../src/program/charts/changed-releases.ts";
 import { checkCluster } from "../../../../src/program/plan/plan.ts";
-import { deployedIn, type State } from "../../../../src/program/read/deployed.ts";
+import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { fleet } from "../../../support/fleet.ts";
 import { platformConfig } from "../../../support/platform.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
+import { stateOf } from "../../../support/stored-state.ts";
+
+type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
 
 // The states of these tests record no defaults, so a deployed cluster would otherwise get older ones than a new cluster.
 const releases = Object.entries(readStackFiles(fleet).shared.releases).map(([name, release]) => [
@@ -27,7 +30,7 @@ const [component, stack] = [`${prefix}${types.platformAddons}::sol`, `${prefix}$
 const isResource = (urn: string): boolean => urn.includes("$kubernetes:");
 
 function check(settings: object, state: State = {}) {
-  const deployed = deployedIn(state);
+  const deployed = deployedIn(stateOf(state));
   const { plan, problems } = checkCluster("sol", { shared, clusters: { sol: testCluster(settings) } }, { deployed });
   return { plan, deployed, problems };
 }
@@ -101,7 +104,7 @@ const unrecorded = (state: State): State => ({
   ...state,
   [component]: { type: types.platformAddons, outputs: { gitCharts: state[component].outputs.gitCharts } },
 });
-const recordOf = (state: State, key: string): unknown => deployedIn(state).records?.().addons[key]?.fixed;
+const recordOf = (state: State, key: string): unknown => deployedIn(stateOf(state)).records?.().addons[key]?.fixed;
 
 const repository = { url: "https://git.example.net/clusters.git" };
 const [oldPath, path] = [{ "localpv.basePath": "/var/old" }, "addons.openebs.settings.path"];
@@ -231,8 +234,8 @@ for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs:
     });
 
     it("keep its addresses", () => {
-      const { pods } = deployedIn(state).downstream.get("media");
-      const podsIn = (each: State): unknown => deployedIn(each).records?.().downstream.media?.pods;
+      const { pods } = deployedIn(stateOf(state)).downstream.get("media");
+      const podsIn = (each: State): unknown => deployedIn(stateOf(each)).records?.().downstream.media?.pods;
       assert.deepEqual(refused(at("old"), edited(state, pods, "10.77.0.0/16")), []);
       assert.notDeepEqual(refused(at("old"), edited(unrecorded(state), pods, "10.77.0.0/16")), []);
       assert.equal(podsIn(begin(at("old"), unrecorded(state))), pods);

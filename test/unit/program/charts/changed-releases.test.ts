@@ -3,6 +3,7 @@ import { archivePath } from "../../../../src/addons/charts/archive.ts";
 import { engineObjectsOf } from "../../../../src/addons/delivery/engine-objects.ts";
 import { inputsField } from "../../../../src/addons/delivery/stored-inputs.ts";
 import { types } from "../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import {
   changedReleases,
   chartRecords,
@@ -33,12 +34,13 @@ describe("the releases that a run renders", () => {
       .map((outputs) => (outputs.name === "reloader" ? refreshed(outputs) : outputs));
     const objects = [...engineObjectsOf(plan.addons, plan.facts).values()].flatMap((each) => each.objects);
     const entries = (parent: string, type: string, all: readonly object[]) =>
-      all.map((outputs, index) => [`urn:pulumi:sol::orrery::${parent}$${type}::${index}`, { type, outputs }]);
-    const state = Object.fromEntries([
-      ...entries(types.cluster, types.platformAddons, [chartRecords(plan, deployedIn({}))]),
+      all.map((outputs, index) => ({ urn: `urn:pulumi:sol::orrery::${parent}$${type}::${index}`, type, outputs }));
+    const object = "kubernetes:core/v1:Object";
+    const state = StoredResources.of([
+      ...entries(types.cluster, types.platformAddons, [chartRecords(plan, deployedIn(StoredResources.none))]),
       ...entries(types.platformAddons, types.helmRelease, releases),
-      ...entries(types.platformAddons, "object", objects),
-      ...entries(types.downstreamClusters, "object", plan.downstream?.platform ?? []),
+      ...entries(types.platformAddons, object, objects),
+      ...entries(types.downstreamClusters, object, plan.downstream?.platform ?? []),
     ]);
     return { ...deployedIn(state), downstream: new Map([["media", {}]]) };
   }

@@ -21,6 +21,7 @@ import { objectsIn } from "../../../../src/features/gitops/delivery/rendered-obj
 import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
 import type { Deployed, KubernetesObject } from "../../../../src/model/facts.ts";
 import { types } from "../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import type { Inventory } from "../../../../src/operations/observed/owner-inventory.ts";
 import {
   limitWarnings,
@@ -76,7 +77,7 @@ function filesOf({ facts, addons, downstream }: ClusterPlan): Record<string, str
 /** Returns a state without `chartChanges`, as Orrery 1.1 has stored it. */
 function stateOf({ facts, addons }: ClusterPlan): Deployed {
   return {
-    ...deployedIn({}),
+    ...deployedIn(StoredResources.none),
     release: { ...facts.release, name: "stable", since: "2026-01-01T00:00:00Z" },
     outputs: () => ({ addons }),
   };
@@ -171,7 +172,11 @@ describe("named versions of charts", () => {
         renderedCharts(filesOf(plan)),
         versionsIn([{ name: "one-autoscaler", version: "10.0.0" }]),
       ];
-      const changes = stagedChanges(planOf(config), deployedIn({}), (chart) => rendered(chart) ?? installed(chart));
+      const changes = stagedChanges(
+        planOf(config),
+        deployedIn(StoredResources.none),
+        (chart) => rendered(chart) ?? installed(chart),
+      );
       const held = Object.fromEntries(changes.map((each) => [chartKey(each), each.from]));
       assert.deepEqual(held, { "one/reloader": "3.0.0", "one/cluster-autoscaler": "10.0.0" });
       const waiting = planOf(config, {}, held);
@@ -265,13 +270,13 @@ describe("limits of charts", () => {
       ],
     );
     assert.match(
-      (await checkChartSteps("sol", plan, deployedIn({})).then(problemIn)) ?? "",
+      (await checkChartSteps("sol", plan, deployedIn(StoredResources.none)).then(problemIn)) ?? "",
       /downstream.clusters.media.addons.rook-ceph.chart.version: does not work in cluster media/,
     );
     rejectHarmfulCommit("sol", plan, {}, {});
 
     const inGit = planOf(platformConfig({ delivery: "git", clusters: { media: { ...media, release: "stable" } } }));
-    assert.equal(await checkChartSteps("sol", inGit, deployedIn({})).then(problemIn), undefined);
+    assert.equal(await checkChartSteps("sol", inGit, deployedIn(StoredResources.none)).then(problemIn), undefined);
     assert.throws(() => rejectHarmfulCommit("sol", inGit, {}, {}), /does not work in cluster media/);
     rejectHarmfulCommit("sol", inGit, filesOf(inGit), {});
   });
@@ -321,7 +326,7 @@ describe("limits of charts", () => {
 
   it("refuse a Rook without CSI drivers, unless the cluster has it or follows a hint", async () => {
     const broken = { addons: { "rook-ceph": at("1.20.6") } };
-    const refusalOf = (cluster: object, deployed = deployedIn({})) =>
+    const refusalOf = (cluster: object, deployed = deployedIn(StoredResources.none)) =>
       checkChartSteps("sol", planOf(cluster), deployed).then(problemIn);
     const refusal = /addons.rook-ceph.chart.version: does not work in cluster sol: pods cannot mount volumes/;
     assert.match((await refusalOf(broken)) ?? "", refusal);
@@ -457,8 +462,8 @@ describe("external-dns", () => {
       };
       const urn = `urn:pulumi:sol::orrery::${types.platformAddons}$${types.helmRelease}::sol-${name}`;
       const deployed = {
-        ...deployedIn({}),
-        resources: () => [{ urn, name, type: types.helmRelease, outputs }],
+        ...deployedIn(StoredResources.none),
+        resources: StoredResources.of([{ urn, type: types.helmRelease, outputs }]),
       } as Deployed;
       return addonIn(planCluster("sol", siteOf(clusterWith("1.22.0")), { deployed })).values.annotationPrefix;
     };
@@ -542,7 +547,7 @@ describe("staging of charts", () => {
 
   const reasons: [string, () => Deployed, string][] = [
     ["does not run", old, "deployment"],
-    ["is not deployed", () => deployedIn({}), "deployment"],
+    ["is not deployed", () => deployedIn(StoredResources.none), "deployment"],
     ["cannot be read", () => assert.fail("wrong passphrase"), "unknown"],
     ["is not available", () => stateOf(withReloader(true)), "health"],
   ];

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { defaultChangeWarnings } from "../../../../src/program/charts/default-changes.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
@@ -11,7 +12,11 @@ describe("the preview of newer defaults", () => {
     const plan = site.plan("a");
     const { values } = JSON.parse(JSON.stringify(plan.addons.find(({ name }) => name === "cilium")));
     const outputs = from && (() => ({ orreryDefaults: from }));
-    return defaultChangeWarnings(plan, { ...deployedIn({}), outputs, chartOf: () => (hasValues ? { values } : {}) });
+    return defaultChangeWarnings(plan, {
+      ...deployedIn(StoredResources.none),
+      outputs,
+      chartOf: () => (hasValues ? { values } : {}),
+    });
   }
 
   it("says that Cilium's agents restart, and nothing about add-ons that the cluster lacks", () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Command } from "@pulumi/command/local/command.js";
 import { types } from "../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../src/model/urn.ts";
 import { ConditionGuard } from "../../../../src/program/guards/condition-guard.ts";
 import { withHooks } from "../../../support/guards.ts";
@@ -10,7 +11,7 @@ describe("the steps of a cluster while a host with a drained node is in maintena
     const nodes = new Map([
       ["xwk01", { role: "worker", live: { host: "pve", maintainedHost: "pve", isRunning: true } }],
     ]);
-    const guard = new ConditionGuard("x", {}, { kind: "up" });
+    const guard = new ConditionGuard("x", StoredResources.none, { kind: "up" });
     guard.read({ nodes });
     const urn = urnOf({ project: "orrery", stack: "x" }, [types.talosCluster, types.localCommand], name);
     const program = (watch) => {

@@ -1,3 +1,4 @@
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { checkState, earlierClusterProblem } from "../../../../src/program/guards/outdated-state.ts";
 import { guardLostVms } from "../../../../src/program/guards/proxmox/vm-ownership.ts";
 import { toolReplies, withHooks } from "../../../support/guards.ts";
@@ -23,7 +24,14 @@ describe("a state that does not describe the running cluster", () => {
       return [`cp${index}.example.net`, { address, role: "controlplane" }];
     });
     const release = { talos: "v1.13.9" };
-    return { nodes: new Map(nodes), talosconfig: () => "credentials", isBootstrapped: true, release, ...changes };
+    return {
+      nodes: new Map(nodes),
+      resources: StoredResources.none,
+      talosconfig: () => "credentials",
+      isBootstrapped: true,
+      release,
+      ...changes,
+    };
   }
 
   const vm = (name: string, vmId: number, more = {}) => ({ name, vmId, tags: ["controlplane", "talos", "x"], ...more });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { type Guest, hasVms, vmsOf } from "../../../../src/program/plan/guards/proxmox/vm-id-conflicts.ts";
 import { checkCluster, planCluster } from "../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
@@ -80,7 +81,7 @@ describe("capacity of the hosts", () => {
     const nodes = new Map(
       plan?.facts.nodes.map(({ name, vm }) => [name, { vmId: vm?.vmId ?? 0, host: vm?.host ?? "" }]),
     );
-    const deployed = { nodes, clusterNames: ["luna"], hasSecrets: true, urns: [] };
+    const deployed = { nodes, clusterNames: ["luna"], hasSecrets: true, urns: [], resources: StoredResources.none };
     const files = siteOf(others, { pve09: { memoryMiB: 4096 } });
     const guests = vmsOf(deployed);
     assert.deepEqual(checkCluster("luna", files, { deployed, guests }).problems, []);
@@ -100,7 +101,7 @@ describe("capacity of the hosts", () => {
     const files = siteOf({ luna: { id: 102, nodes: { cores: 8 } } }, { pve01: { threads: 8 }, pve02: { threads: 4 } });
     assert.equal(planCluster("luna", files).tolerated?.length, 2);
     assert.throws(
-      () => planCluster("luna", files, { deployed: deployedIn({}) }),
+      () => planCluster("luna", files, { deployed: deployedIn(StoredResources.none) }),
       /2 problems.*lunacp02 has 8 cores, and its host pve02 has 4 threads.*lunawk02/s,
     );
   });

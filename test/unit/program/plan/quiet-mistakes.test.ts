@@ -6,6 +6,7 @@ import { clusterFiles } from "../../../../src/cli/cluster-state/cluster-files.ts
 import { select } from "../../../../src/cli/cluster-state/stack-selection.ts";
 import { foldersOf } from "../../../../src/cli/project/folders.ts";
 import { checkCluster } from "../../../../src/config/check-value.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { externalNetwork, sharedValue, testCluster, testShared } from "../../../support/site.ts";
@@ -17,7 +18,9 @@ describe("mistakes that a schema alone accepts", () => {
   it("refuses a manifest for the namespace of another add-on, unless it is deployed", () => {
     const manifests = [{ apiVersion: "v1", kind: "Namespace", metadata: { name: "cert-manager" } }];
     const addons = { "cert-manager": true, labels: { manifests } };
-    const state = (...urns) => ({ deployed: { nodes: new Map(), clusterNames: [], hasSecrets: false, urns } });
+    const state = (...urns) => ({
+      deployed: { nodes: new Map(), clusterNames: [], hasSecrets: false, urns, resources: StoredResources.none },
+    });
     assert.match(problems({ addons }, state()).join(), /labels: has a manifest for the namespace cert-manager, which/);
     assert.deepEqual(problems({ addons }, state("urn:pulumi:sol::orrery::x::sol-labels-namespace-cert-manager")), []);
     assert.deepEqual(problems({ addons: { labels: { manifests } } }, state()), []);

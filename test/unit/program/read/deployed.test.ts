@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { aboutStack } from "../../../../src/config/hint-context.ts";
 import type { Deployed } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import {
   type Guest,
   lostVmWarnings,
@@ -14,8 +15,9 @@ import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { hiddenVms } from "../../../../src/program/read/guests.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
+import { stateOf } from "../../../support/stored-state.ts";
 
-type State = Parameters<typeof deployedIn>[0];
+type State = Record<string, { type: string; outputs: Record<string, unknown> }>;
 
 const prefix = "urn:pulumi:luna::orrery::";
 const component = `${prefix}orrery:index:TalosCluster`;
@@ -32,12 +34,12 @@ describe("the objects that a disabled Cilium leaves", () => {
       ...entry(`kubernetes:cilium.io/v2:${pool.kind}`, "cilium-ciliumloadbalancerippool-a", pool),
       ...entry("kubernetes:core/v1:Service", "cilium-service-a", { ...pool, apiVersion: "v1", kind: "Service" }),
     };
-    assert.deepEqual(deployedIn(state).ciliumObjects, [pool]);
+    assert.deepEqual(deployedIn(stateOf(state)).ciliumObjects, [pool]);
   });
 });
 
-/** Returns the state of a cluster with these nodes, by name and VM ID. */
-function stateOf(vms: Record<string, number>, cluster = "luna"): State {
+/** Returns the resources of a cluster with these nodes, by name and VM ID. */
+function resourcesOf(vms: Record<string, number>, cluster = "luna"): State {
   const nodes = Object.entries(vms).flatMap(([name, vmId]): [string, State[string]][] => [
     [
       `${component}$proxmoxve:index/vmLegacy:VmLegacy::${name}`,
@@ -67,7 +69,7 @@ function stateOf(vms: Record<string, number>, cluster = "luna"): State {
 }
 
 const luna = { lunacp01: 102_011, lunacp02: 102_012, lunacp03: 102_013, lunawk01: 102_021, lunadb01: 102_041 };
-const empty = deployedIn({});
+const empty = deployedIn(StoredResources.none);
 
 /** Returns the problems of a cluster file compared to the deployed cluster. */
 function problems(config: Record<string, unknown>, deployed: Deployed, guests: Guest[] = []): string[] {
@@ -80,7 +82,12 @@ function problems(config: Record<string, unknown>, deployed: Deployed, guests: G
 
 describe("deployedIn", () => {
   it("returns nodes, secrets, release and credentials of the cluster, without VMs of other components", () => {
-    const { resources: _resources, urns, talosconfig, ...facts } = deployedIn(stateOf({ lunacp01: 102_011 }));
+    const {
+      resources: _resources,
+      urns,
+      talosconfig,
+      ...facts
+    } = deployedIn(stateOf(resourcesOf({ lunacp01: 102_011 })));
     assert.deepEqual(facts, {
       nodes: new Map([["lunacp01", { vmId: 102_011, address: "fd00:102::11" }]]),
       clusterNames: ["luna"],
@@ -95,13 +102,15 @@ describe("deployedIn", () => {
   it("returns the release of an interrupted first up after it has configured a node", () => {
     const root = `${prefix}pulumi:pulumi:Stack::orrery-luna`;
     const interrupted = (nodes: Record<string, number>) => {
-      const state = stateOf(nodes);
+      const state = resourcesOf(nodes);
       const cluster = { type: "orrery:index:TalosCluster", outputs: { release } };
-      return deployedIn({
-        ...state,
-        [root]: { type: "pulumi:pulumi:Stack", outputs: {} },
-        [`${component}::luna`]: cluster,
-      });
+      return deployedIn(
+        stateOf({
+          ...state,
+          [root]: { type: "pulumi:pulumi:Stack", outputs: {} },
+          [`${component}::luna`]: cluster,
+        }),
+      );
     };
     assert.deepEqual(interrupted(luna).release, release);
     assert.equal(interrupted({}).release, undefined);
@@ -110,49 +119,63 @@ describe("deployedIn", () => {
   it("returns whether an upgrade was interrupted, and the durations of the last one", () => {
     const root = `${prefix}pulumi:pulumi:Stack::orrery-luna`;
     const started = (kubernetes: string) =>
-      deployedIn({
-        ...stateOf(luna),
-        [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: {
-          type: "pulumi:pulumi:Stack",
-          outputs: { release, upgradeTimes: { talos: 180 } },
-        },
-        [`${component}::luna`]: { type: "orrery:index:TalosCluster", outputs: { release: { ...release, kubernetes } } },
-      });
+      deployedIn(
+        stateOf({
+          ...resourcesOf(luna),
+          [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: {
+            type: "pulumi:pulumi:Stack",
+            outputs: { release, upgradeTimes: { talos: 180 } },
+          },
+          [`${component}::luna`]: {
+            type: "orrery:index:TalosCluster",
+            outputs: { release: { ...release, kubernetes } },
+          },
+        }),
+      );
     assert.equal(started("1.32.10").upgradingTo, undefined);
     assert.deepEqual(started("1.33.4").upgradingTo, { talos: release.talos, kubernetes: "1.33.4" });
     assert.deepEqual(started("1.33.4").upgradeTimes, { talos: 180 });
     const extensions = (schematic: string) => {
       const published = { schematic: "old" };
-      return deployedIn({
-        ...stateOf(luna),
-        [root]: { type: "pulumi:pulumi:Stack", outputs: { release: { ...release, published } } },
-        [`${component}::luna`]: { type: "orrery:index:TalosCluster", outputs: { release: { ...release, schematic } } },
-      }).upgradingTo;
+      return deployedIn(
+        stateOf({
+          ...resourcesOf(luna),
+          [root]: { type: "pulumi:pulumi:Stack", outputs: { release: { ...release, published } } },
+          [`${component}::luna`]: {
+            type: "orrery:index:TalosCluster",
+            outputs: { release: { ...release, schematic } },
+          },
+        }),
+      ).upgradingTo;
     };
     assert.equal(extensions("old"), undefined);
     assert.deepEqual(extensions("new"), { talos: release.talos, kubernetes: release.kubernetes, schematic: "new" });
   });
 
   it("returns whether the cluster was bootstrapped", () => {
-    const state = stateOf({ lunacp01: 102_011 });
-    assert.equal(deployedIn(state).isBootstrapped, undefined);
+    const state = resourcesOf({ lunacp01: 102_011 });
+    assert.equal(deployedIn(stateOf(state)).isBootstrapped, undefined);
     const bootstrap = { type: "command:local:Command", outputs: {} };
-    const after = deployedIn({ ...state, [`${component}$command:local:Command::luna-bootstrap`]: bootstrap });
+    const after = deployedIn(stateOf({ ...state, [`${component}$command:local:Command::luna-bootstrap`]: bootstrap }));
     assert.equal(after.isBootstrapped, true);
     const rules = { ...bootstrap, outputs: { environment: { ORRERY_SETTINGS: "{}" } } };
-    const withRules = deployedIn({ ...state, [`${component}$command:local:Command::lunacp01-rules`]: rules });
+    const withRules = deployedIn(stateOf({ ...state, [`${component}$command:local:Command::lunacp01-rules`]: rules }));
     assert.equal(withRules.isBootstrapped, undefined);
-    const withUpgrade = deployedIn({ ...state, [`${component}$command:local:Command::luna-upgrade`]: bootstrap });
+    const withUpgrade = deployedIn(
+      stateOf({ ...state, [`${component}$command:local:Command::luna-upgrade`]: bootstrap }),
+    );
     assert.equal(withUpgrade.isBootstrapped, undefined);
   });
 
   it("is empty before the first up", () => {
-    assert.deepEqual(empty, { nodes: new Map(), clusterNames: [], hasSecrets: false, urns: [] });
+    const { resources, ...facts } = empty;
+    assert.deepEqual(facts, { nodes: new Map(), clusterNames: [], hasSecrets: false, urns: [] });
+    assert.ok(resources.isEmpty);
   });
 });
 
 describe("fixed settings of a deployed cluster", () => {
-  const deployed = deployedIn(stateOf(luna));
+  const deployed = deployedIn(stateOf(resourcesOf(luna)));
   const anyway =
     "to change it anyway, restore the old value, destroy the cluster, change it, and deploy the cluster again";
 
@@ -183,29 +206,31 @@ describe("fixed settings of a deployed cluster", () => {
   });
 
   it("include the bridge and the VLAN", () => {
-    const state = stateOf({ lunacp01: 102_011 });
+    const state = resourcesOf({ lunacp01: 102_011 });
     const vm = state[`${component}$proxmoxve:index/vmLegacy:VmLegacy::lunacp01`];
     const initialization = { ipConfigs: [{ ipv4: { address: "10.102.0.11/24", gateway: "10.102.0.254" } }] };
     Object.assign(vm?.outputs ?? {}, { networkDevices: [{ bridge: "vmbr0", vlanId: 102 }], initialization });
-    assert.ok([...deployedIn(state).nodes.values()].some(({ bootGateway }) => bootGateway === "10.102.0.254"));
-    const inVlan = (network: object) => problems({ network: { mode: "vlan", ...network } }, deployedIn(state));
+    assert.ok([...deployedIn(stateOf(state)).nodes.values()].some(({ bootGateway }) => bootGateway === "10.102.0.254"));
+    const inVlan = (network: object) => problems({ network: { mode: "vlan", ...network } }, deployedIn(stateOf(state)));
     assert.deepEqual(inVlan({}), []);
     const message = (found: string) =>
       `.network: the nodes cannot move to another bridge or VLAN while the cluster is deployed, because they would lose their connections (found "${found}", expected vmbr0 with VLAN 102; if both are the same network, change the network devices of all VMs in Proxmox VE, run \`pulumi refresh\`, then change this setting; otherwise see docs/networks.md#another-subnet)`;
     assert.deepEqual(inVlan({ vlanId: 7 }), [message("vlan: vmbr0 with VLAN 7")]);
     assert.deepEqual(inVlan({ bridge: "vmbr1" }), [message("vlan: vmbr1 with VLAN 102")]);
-    assert.deepEqual(problems({ network: { mode: "sdn" } }, deployedIn(state)), [message("sdn: vnet102")]);
+    assert.deepEqual(problems({ network: { mode: "sdn" } }, deployedIn(stateOf(state))), [message("sdn: vnet102")]);
   });
 
   it("include the role of a bare-metal machine", () => {
     const nodes = [{ name: "box1", role: "worker" }];
     const stack = { type: "pulumi:pulumi:Stack", outputs: { release, nodes } };
     const node = { type: "talos:machine/configurationApply:ConfigurationApply", outputs: { node: "192.168.1.50" } };
-    const state = deployedIn({
-      ...stateOf({}),
-      [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: stack,
-      [`${component}$talos:machine/configurationApply:ConfigurationApply::box1`]: node,
-    });
+    const state = deployedIn(
+      stateOf({
+        ...resourcesOf({}),
+        [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: stack,
+        [`${component}$talos:machine/configurationApply:ConfigurationApply::box1`]: node,
+      }),
+    );
     const machine = { name: "box1", addresses: ["192.168.1.50"], installDisk: "/dev/sda" };
     const config = { network: externalNetwork, controlPlanes: { count: 2 } };
     assert.deepEqual(problems({ ...config, metal: [{ ...machine, role: "controlplane", suffix: 13 }] }, state), [
@@ -216,12 +241,12 @@ describe("fixed settings of a deployed cluster", () => {
   });
 
   it("include whether a node is a bare-metal machine, which keeps running with its address next to a new VM", () => {
-    const state = stateOf(luna);
+    const state = resourcesOf(luna);
     const listed = (vm: object) => {
       const nodes = [{ name: "lunacp01", role: "controlplane", ...vm }];
       const stack = { type: "pulumi:pulumi:Stack", outputs: { release, nodes } };
       const { [`${component}$proxmoxve:index/vmLegacy:VmLegacy::lunacp01`]: _, ...others } = state;
-      return deployedIn({ ...others, [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: stack });
+      return deployedIn(stateOf({ ...others, [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: stack }));
     };
     assert.deepEqual(problems({}, listed({ vmId: 102_011 })), [], "a lost VM is created again");
     assert.deepEqual(problems({}, listed({})), [
@@ -240,14 +265,16 @@ describe("fixed settings of a deployed cluster", () => {
     const { lunawk01: _, ...others } = luna;
     const urn = `${component}$talos:machine/configurationApply:ConfigurationApply::box1`;
     const withBox = (role: string, node: string) =>
-      deployedIn({
-        ...stateOf(others),
-        [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: {
-          type: "pulumi:pulumi:Stack",
-          outputs: { release, nodes: [{ ...machine, role }] },
-        },
-        [urn]: { type: "talos:machine/configurationApply:ConfigurationApply", outputs: { node } },
-      });
+      deployedIn(
+        stateOf({
+          ...resourcesOf(others),
+          [`${prefix}pulumi:pulumi:Stack::orrery-luna`]: {
+            type: "pulumi:pulumi:Stack",
+            outputs: { release, nodes: [{ ...machine, role }] },
+          },
+          [urn]: { type: "talos:machine/configurationApply:ConfigurationApply", outputs: { node } },
+        }),
+      );
     const worker = withBox("worker", "fd00:102::21");
     assert.deepEqual(problems({}, worker), [taken(".workers.wk.count", "lunawk01", "box1")]);
     const renamed = (change: object) => ({ workers, metal: [{ ...machine, name: "box2", ...change }] });
@@ -273,7 +300,7 @@ describe("fixed settings of a deployed cluster", () => {
 });
 
 describe("the VM ID of a deployed node", () => {
-  const deployed = deployedIn(stateOf(luna));
+  const deployed = deployedIn(stateOf(resourcesOf(luna)));
   const web: Guest = { kind: "VM", vmId: 102_021, name: "web", host: "pve02" };
 
   it("must be unused after a refresh has removed the node's VM from the state", () => {
@@ -311,12 +338,15 @@ describe("VMs of a cluster that are not in the state", () => {
   });
 
   it("are checked on the nodes if the state has the cluster's secrets", () => {
-    assert.deepEqual(problems({}, deployedIn(stateOf({})), guests), []);
+    assert.deepEqual(problems({}, deployedIn(stateOf(resourcesOf({}))), guests), []);
   });
 
   it("are not taken for the leftovers of an interrupted `up` because of their names", () => {
     const namesake = { ...guests[3], node: undefined };
-    assert.match(problems({}, deployedIn(stateOf({})), [namesake]).join(), /lunawk01 is used by the VM "lunawk01"/);
+    assert.match(
+      problems({}, deployedIn(stateOf(resourcesOf({}))), [namesake]).join(),
+      /lunawk01 is used by the VM "lunawk01"/,
+    );
   });
 });
 
@@ -329,20 +359,20 @@ describe("missing VMs of a cluster", () => {
   );
 
   it("are reported with the command that refreshes them", () => {
-    assert.deepEqual(lostVmWarnings(nodes, guests, deployedIn(stateOf(luna)), "luna"), []);
-    assert.deepEqual(lostVmWarnings(nodes, guests.slice(1), deployedIn(stateOf(luna)), "luna"), [
+    assert.deepEqual(lostVmWarnings(nodes, guests, deployedIn(stateOf(resourcesOf(luna))), "luna"), []);
+    assert.deepEqual(lostVmWarnings(nodes, guests.slice(1), deployedIn(stateOf(resourcesOf(luna))), "luna"), [
       "VM 102011 of lunacp01 does not exist on any host; if it was deleted, run `pulumi refresh -s luna`, then `up` creates it again",
     ]);
   });
 
   it("are reported if another tool has moved them, because the provider looks for them on their previous host", () => {
     const movedTo = (name: string, host: string) => {
-      const state = stateOf(luna);
+      const state = resourcesOf(luna);
       Object.assign(state[`${component}$proxmoxve:index/vmLegacy:VmLegacy::${name}`]?.outputs ?? {}, {
         nodeName: "pve01",
       });
       const moved = guests.map((guest) => (guest.name === name ? { ...guest, host } : guest));
-      return movedVmWarnings(nodes, moved, deployedIn(state), "luna");
+      return movedVmWarnings(nodes, moved, deployedIn(stateOf(state)), "luna");
     };
     const text = (vm: string) =>
       `VM ${vm} was moved from pve01 to pve09, and Pulumi cannot change it there; run \`pulumi refresh -s luna\``;
@@ -358,9 +388,9 @@ describe("missing VMs of a cluster", () => {
   });
 
   it("are reported if Proxmox VE lists no VM, unless their IDs are still used", async () => {
-    const state = stateOf(luna);
+    const state = resourcesOf(luna);
     for (const { outputs } of Object.values(state)) Object.assign(outputs, { nodeName: "pve01" });
-    const deployed = deployedIn(state);
+    const deployed = deployedIn(stateOf(state));
     const lost = async (free: RegExp) => {
       const call = async <T>(_: string, path: string) => (free.test(path) ? ("" as T) : assert.fail("400"));
       return lostVmWarnings(nodes, await hiddenVms({ call }, deployed), deployed, "luna").map((text) =>
@@ -391,7 +421,7 @@ describe("VM templates for Cluster API", () => {
 });
 
 describe("the Kubernetes version of a deployed cluster", () => {
-  const deployed = deployedIn(stateOf(luna));
+  const deployed = deployedIn(stateOf(resourcesOf(luna)));
   const stable = testShared().releases.stable ?? assert.fail();
   const releasesWith = (kubernetes: string, talos = stable.talos) => ({
     stable: { ...stable, kubernetes, talos },

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../../src/config/index.ts";
 import type { Deployed, SharedFacts } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { holdRelease } from "../../../../src/program/staging/hold-release.ts";
 import { waitingFor } from "../../../../src/program/staging/soak-time.ts";
 import { affectedAddons } from "../../../../src/program/staging/staging-health.ts";
 import { testShared } from "../../../support/site.ts";
+
+const deployedWith = (facts: object) => ({ resources: StoredResources.none, ...facts }) as Deployed;
 
 describe("a release that another cluster runs first", () => {
   const next = testShared().releases.stable ?? assert.fail();
@@ -30,11 +33,9 @@ describe("a release that another cluster runs first", () => {
   it("says as data what waits, for what, and until when", async () => {
     const config = { after: "luna", soak: "1d", release: "stable" } as ClusterConfig;
     const published = { releases: { stable: next }, images: {} } as unknown as SharedFacts;
-    const deployed = {
-      release: { ...record, kubernetes: "1.30.1", published: { fileIds: {} } },
-    } as unknown as Deployed;
+    const deployed = deployedWith({ release: { ...record, kubernetes: "1.30.1", published: { fileIds: {} } } });
     const waitOf = async (release: () => Deployed["release"]) =>
-      (await holdRelease(config, published, deployed, async () => ({ release: release() }) as Deployed))?.reason
+      (await holdRelease(config, published, deployed, async () => deployedWith({ release: release() })))?.reason
         .waitsFor;
     const startMs = Date.now() - 3_600_000;
     assert.deepEqual(await waitOf(() => ({ ...record, since: new Date(startMs).toISOString() })), {
@@ -61,7 +62,7 @@ describe("a release that another cluster runs first", () => {
 
   it("depends on changed charts, and with a new Talos on all add-ons except the user's own", () => {
     const addons = ["cilium", "reloader", "shop"].map((name) => ({ name }));
-    const deployed = { release: record, outputs: () => ({ addons }) } as unknown as Deployed;
+    const deployed = deployedWith({ release: record, outputs: () => ({ addons }) });
     assert.deepEqual(affectedAddons(deployed, { ...next, charts: { shop: "2.0.0", other: "1.0.0" } }), ["shop"]);
     assert.deepEqual(affectedAddons(deployed, { ...next, talos: "v1.99.0" }), ["cilium", "reloader"]);
   });
@@ -74,7 +75,7 @@ describe("a release that another cluster runs first", () => {
       const upgradingTo = { talos: next.talos, kubernetes };
       const image = { fileIds: { pve01: "local:iso/old.iso" } };
       const deployed = { release: { ...record, kubernetes: "1.30.1", published: image }, upgradingTo };
-      return holdRelease(config, published, deployed as unknown as Deployed, async () => ({}) as Deployed);
+      return holdRelease(config, published, deployedWith(deployed), async () => deployedWith({}));
     };
     assert.equal(await hold(next.kubernetes), undefined);
     const held = await hold("1.30.2");
@@ -90,7 +91,7 @@ describe("a release that another cluster runs first", () => {
     const config = { after: "luna", soak: "0m", release: "stable" } as ClusterConfig;
     const published = { releases: { stable: next }, images: {} } as unknown as SharedFacts;
     const release = { ...record, kubernetes: "1.30.1", published: { fileIds: {} } };
-    const held = await holdRelease(config, published, { release } as unknown as Deployed, async () => {
+    const held = await holdRelease(config, published, deployedWith({ release }), async () => {
       throw new Error("incorrect passphrase");
     });
     assert.match(held?.reason.text ?? "", /, because the state of cluster luna cannot be read: incorrect passphrase; /);
@@ -100,7 +101,7 @@ describe("a release that another cluster runs first", () => {
     const config = { after: "luna", soak: "0m", release: "stable" } as ClusterConfig;
     const published = { releases: { stable: next }, images: {} } as unknown as SharedFacts;
     const { talos, kubernetes, cilium } = next;
-    const deployed = { release: { name: "stable", talos, kubernetes, cilium } } as unknown as Deployed;
-    assert.equal(await holdRelease(config, published, deployed, async () => ({}) as Deployed), undefined);
+    const deployed = deployedWith({ release: { name: "stable", talos, kubernetes, cilium } });
+    assert.equal(await holdRelease(config, published, deployed, async () => deployedWith({})), undefined);
   });
 });

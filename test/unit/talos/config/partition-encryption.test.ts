@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { nodeRecords } from "../../../../components/talos-cluster/node-records.ts";
 import { encryptionRecordOf } from "../../../../src/features/import/cli/kept-settings.ts";
 import type { DeployedNode } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { documentsOf } from "../../../../src/talos/config/configuration-diff.ts";
 import { partitionsToEncrypt } from "../../../../src/talos/config/partition-encryption.ts";
@@ -16,7 +17,7 @@ describe("a partition for etcd on a node with diskEncryption", () => {
 
   /** Plans a run, and returns the node as the next run finds it. */
   function run(before?: DeployedNode, more = {}, patch: object = etcd, diskEncryption = "nodeID") {
-    const deployed = { ...deployedIn({}), nodes: new Map(before ? [["xcp01", before]] : []) };
+    const deployed = { ...deployedIn(StoredResources.none), nodes: new Map(before ? [["xcp01", before]] : []) };
     const { plan } = check({ machine: { diskEncryption, patches: [patch] }, ...more }, { talos: "v1.14.1" }, deployed);
     const [node = assert.fail()] = plan.facts.nodes;
     const context = { ...plan, deployed, requirements: [] };

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../src/config/load.ts";
 import { repositoryObjects } from "../../../../src/features/downstream/resources/cluster-plan.ts";
 import type { Deployed } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import type { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
 import { configurationProblem } from "../../../../src/operations/configuration/configuration-problem.ts";
 import { etcdDiskProblem } from "../../../../src/operations/configuration/etcd-disk.ts";
@@ -11,6 +12,7 @@ import { systemMountProblem } from "../../../../src/talos/config/checks/system-m
 import { fleet } from "../../../support/fleet.ts";
 import { platformConfig } from "../../../support/platform.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
+import { stateWithObjects } from "../../../support/stored-state.ts";
 import { check, deploy } from "../../program/plan/images/site.ts";
 
 describe("a mount over a folder of Talos", () => {
@@ -62,7 +64,7 @@ describe("a mount over a folder of Talos", () => {
       controlPlanes: { count, dataDisksGiB: [20], patches: [disk("/var/lib/etcd")] },
     });
     const finding = /controlPlanes.patches\[0\].machine.disks\[0\].partitions\[0\].mountpoint: hides the data of etcd/;
-    assert.match(check(site(1), {}, deployedIn({})).problems.join(), finding);
+    assert.match(check(site(1), {}, deployedIn(StoredResources.none)).problems.join(), finding);
     const { problems, plan } = check(site(3), {}, deploy(site(1)));
     assert.deepEqual(problems, []);
     assert.match(String(plan.patchWarnings), finding);
@@ -101,18 +103,18 @@ describe("a mount over a folder of Talos", () => {
       const stateWith = (patches: object[]): Deployed => {
         const objects = repositoryObjects(plan(patches).plan?.downstream);
         return {
-          ...deployedIn({}),
-          resources: () => objects.map((outputs) => ({ urn: "", name: "", type: "", outputs })),
+          ...deployedIn(StoredResources.none),
+          resources: stateWithObjects(objects),
         };
       };
       const mount = [disk("/var/lib/etcd")];
       const refused = (deployed: Deployed) =>
         plan(mount, deployed).problems.flatMap(({ path, message }) => (message.startsWith("hides") ? path : []));
       const path = "orrery:cluster.downstream.clusters.dev.patches[0].machine.disks[0].partitions[0].mountpoint";
-      assert.deepEqual(refused(deployedIn({})), [path]);
+      assert.deepEqual(refused(deployedIn(StoredResources.none)), [path]);
       assert.deepEqual(refused(stateWith([])), [path]);
       assert.deepEqual(refused(stateWith(mount)), []);
-      assert.deepEqual(refused({ ...deployedIn({}), hasSecrets: true }), []);
+      assert.deepEqual(refused({ ...deployedIn(StoredResources.none), hasSecrets: true }), []);
     });
   }
 });

@@ -3,6 +3,7 @@ import { nodeRecords } from "../../../../components/talos-cluster/node-records.t
 import { sharedSchema } from "../../../../src/config/index.ts";
 import { timeRecordOf } from "../../../../src/features/import/cli/planned-configuration.ts";
 import type { DeployedNode } from "../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { earlierForms } from "../../../../src/talos/config/earlier-forms.compat.ts";
 import { clusterPatches } from "../../../../src/talos/config/patches/patches.ts";
 import { printedConfiguration } from "../../../../src/talos/config/printed-configuration.ts";
@@ -64,7 +65,7 @@ describe("Talos' default time server", () => {
       let before = first;
       return [1, 2].map(() => {
         const nodes = new Map(before ? [[node.name, before]] : []);
-        const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
+        const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [], resources: StoredResources.none };
         before = { address: "192.168.1.11", ...nodeRecords(plan.facts, deployed)[node.name] };
         return printedConfiguration({ ...plan, deployed, requirements: [] }, node, "i:v1").includes("time.cloudflare");
       });

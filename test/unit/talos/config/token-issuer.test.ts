@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { keptIssuerIn } from "../../../../src/features/import/cli/kept-settings.ts";
+import { StoredResources } from "../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { parseDocuments } from "../../../../src/talos/config/configuration-diff.ts";
 import { printedConfiguration } from "../../../../src/talos/config/printed-configuration.ts";
@@ -17,7 +18,8 @@ function configurationOf(value: Record<string, unknown>, form = {}): string {
 
 describe("the issuer of tokens", () => {
   it("stays the first endpoint through later changes", () => {
-    const issuerOf = (state: object, next: string) => keptIssuer({ ...deployedIn({}), ...state }, next).tokenIssuer;
+    const issuerOf = (state: object, next: string) =>
+      keptIssuer({ ...deployedIn(StoredResources.none), ...state }, next).tokenIssuer;
     assert.deepEqual([issuerOf({}, first), issuerOf({ endpoint: first }, first)], [undefined, undefined]);
     assert.equal(issuerOf({ endpoint: first }, endpoint), first);
     for (const next of [first, endpoint, "https://third"])

@@ -1,7 +1,7 @@
 /** Reads the backups of a cluster in the bucket that the stack files name, which can be a copy of the deployed one. */
 
 import type { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
-import { resourcesOf } from "../../../../cli/state/format.ts";
+import { storedIn } from "../../../../cli/state/format.ts";
 import { machineSecretsIn } from "../../../../cli/state/key-edits.ts";
 import type { BucketAccess } from "../../../../operations/snapshots/bucket.ts";
 import { passwordOf } from "../../../../operations/snapshots/identity.ts";
@@ -66,7 +66,7 @@ export async function backupOf(
   { access }: Store,
   { until, line }: Pick<DataContext, "until" | "line">,
 ): Promise<RestorePoint | undefined> {
-  const resources = resourcesOf(state);
+  const resources = storedIn(state);
   const context = {
     ...dataPasswords(passwordOf(machineSecretsIn(resources)), earlierPasswordsIn(resources), downstream),
     ...{ schedule: "", keepDays: 0, keepAtLeast: 0, access, until, line, progress() {} },

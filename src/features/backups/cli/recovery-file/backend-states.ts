@@ -4,7 +4,8 @@ import { backendUrl, shownUrl } from "../../../../cli/backend/login.ts";
 import type { HistoryEntry } from "../../../../cli/backend/state-folder.ts";
 import type { Engine } from "../../../../cli/engine/engine.ts";
 import { mapStacks } from "../../../../cli/engine/map-stacks.ts";
-import { type ExportedState, resourcesOf } from "../../../../cli/state/format.ts";
+import type { ExportedState } from "../../../../cli/state/format.ts";
+import { storedIn } from "../../../../cli/state/format.ts";
 import { type Versions, versionOf } from "./versions.ts";
 
 /** By stack name, with encrypted secrets. */
@@ -18,7 +19,7 @@ export async function readStates(engine: Engine, wanted?: string[]): Promise<Sta
 
 /** Returns no state for a stack that was only created. Only its history distinguishes it from a destroyed one. */
 export async function usedState(engine: Engine, stack: string, state: ExportedState = {}): Promise<ExportedState> {
-  if (!state.deployment || resourcesOf(state).length > 0) return state;
+  if (!state.deployment || !storedIn(state).isEmpty) return state;
   const history: HistoryEntry[] | null = JSON.parse(await engine.run(stack, ["stack", "history", "--json"]));
   return history?.some(({ kind }) => kind === "destroy") ? state : {};
 }

@@ -8,7 +8,8 @@ import { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
 import { type Engine, EngineStack } from "../../../../cli/engine/engine.ts";
 import { mapStacks } from "../../../../cli/engine/map-stacks.ts";
 import { authoritiesFile, tokensFile } from "../../../../cli/project/saved-access.ts";
-import { type ExportedState, resourcesOf } from "../../../../cli/state/format.ts";
+import type { ExportedState } from "../../../../cli/state/format.ts";
+import { storedIn } from "../../../../cli/state/format.ts";
 import { saltOf } from "../../../../cli/state/passphrase.ts";
 import { readNotes, withNotes } from "../../../../cli/state-repair/pending-creations.ts";
 import { stackFileName } from "../../../../config/load.ts";
@@ -23,7 +24,7 @@ import { versionOf } from "./versions.ts";
 /** @param asked clusters whose PVCs are listed again. The others keep the list that this machine has */
 export async function collect(engine: Engine, states: States, asked: readonly string[]): Promise<RecoveryFile> {
   const isLab = engine.settings.lab !== undefined;
-  const deployed = Object.keys(states).filter((name) => resourcesOf(states[name] ?? {}).length > 0);
+  const deployed = Object.keys(states).filter((name) => !storedIn(states[name] ?? {}).isEmpty);
   const ofSite = (path: string) => (isLab ? undefined : textIfAny(join(engine.folders.project, path)));
   return {
     project: engine.project,

@@ -6,7 +6,7 @@ import type { z } from "zod";
 import { storeOf } from "../../../../cli/cluster-state/cluster-files.ts";
 import type { Engine } from "../../../../cli/engine/engine.ts";
 import { usableFiles } from "../../../../cli/project/usable-files.ts";
-import { resourcesOf } from "../../../../cli/state/format.ts";
+import { storedIn } from "../../../../cli/state/format.ts";
 import { bucketSettings } from "../../../../config/backup.ts";
 import { clusterStacksIn } from "../../../../config/load.ts";
 import { keysIn, type PublicKeys } from "../../../../config/public-keys.ts";
@@ -26,7 +26,7 @@ export interface Choices {
 /** @param states add the deployed stacks that have no stack file. @default none */
 export function choicesOf({ folders, settings }: Engine, states: States = {}): Choices {
   const { shared, clusters } = settings.files ?? usableFiles(folders);
-  const deployed = Object.keys(states).filter((name) => resourcesOf(states[name] ?? {}).length > 0);
+  const deployed = Object.keys(states).filter((name) => !storedIn(states[name] ?? {}).isEmpty);
   const stacks = [...new Set([...clusterStacksIn(folders.project), ...deployed])];
   const own = stacks
     .filter((stack) => stack !== sharedStack)

@@ -4,7 +4,7 @@ import { Engine } from "../../../../cli/engine/engine.ts";
 import { copyStackFiles } from "../../../../cli/engine/work-copy.ts";
 import { foldersOf, projectFolder } from "../../../../cli/project/folders.ts";
 import { usableFiles } from "../../../../cli/project/usable-files.ts";
-import { resourcesOf } from "../../../../cli/state/format.ts";
+import { storedIn } from "../../../../cli/state/format.ts";
 import { messageOf } from "../../../../model/message.ts";
 import { BucketError } from "../../../../operations/snapshots/bucket.ts";
 import type { SaveResult } from "../../operations/recovery-file.ts";
@@ -26,7 +26,7 @@ export async function saveDuringRun(project: string, lab: boolean, stack: string
     if (age === "older") return { refusal: staleText(stack) };
     isUncompared = age === "unknown";
     // Until a destroy has ended, its state looks like a lost one.
-    if (resourcesOf(state).length > 0) await saveInBucket(engine, { running: stack });
+    if (!storedIn(state).isEmpty) await saveInBucket(engine, { running: stack });
     return { isUncompared };
   } catch (error) {
     const isOfBucket = error instanceof BucketError || error instanceof UnrelatedStates;

@@ -53,9 +53,7 @@ export function stepIn(properties: unknown): StepRecord {
 
 /** Returns the steps that have run, for the stack's cluster and for its downstream clusters. */
 export function deployedSteps({ resources }: Pick<Deployed, "resources">): StepRecord[] {
-  return (resources?.() ?? [])
-    .map(({ outputs }) => stepIn(outputs))
-    .filter(({ clusterUid }) => clusterUid !== undefined);
+  return [...resources].map(({ outputs }) => stepIn(outputs)).filter(({ clusterUid }) => clusterUid !== undefined);
 }
 
 /** Returns the items that had no object when their backups were to be scheduled. */

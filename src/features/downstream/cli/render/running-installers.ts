@@ -32,7 +32,7 @@ export async function keptInstallers(
   const running = await states?.(async (read) => {
     const deployed = await read(stack);
     // An empty backend can be the wrong one, or replace a lost one.
-    if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) throw new Error(noState);
+    if (!deployed.hasSecrets && (await read(sharedStack)).resources.isEmpty) throw new Error(noState);
     if (!deployed.hasSecrets) return [];
     const seen = await controlPlanes(stack, deployed);
     if (!seen.isKnown) throw errorBehind(seen);

@@ -46,7 +46,7 @@ export async function renderedDefaults(
     const deployed = await read(stack);
     let defaults = facts.release.defaults ?? deployedDefaults(deployed);
     if (!defaults) {
-      const shared = (await read(sharedStack)).resources?.().find(({ type }) => type === types.stack)?.outputs;
+      const shared = (await read(sharedStack)).resources.outputsOf(types.stack);
       // An empty backend can be the wrong one.
       if (!shared?.releases) return undefined;
       defaults = initialDefaults(deployed, siteDefaults(shared));

@@ -7,6 +7,7 @@ import type { Engine } from "../../../../cli/engine/engine.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 import { type Observation, observe } from "../../../../model/observation.ts";
+import { StoredResources } from "../../../../model/stored-resources.ts";
 import { deployedIn } from "../../../../program/read/deployed.ts";
 import type { RenderRequest } from "./render-request.ts";
 
@@ -26,6 +27,6 @@ export function statesOf({ folder, lab = false }: RenderRequest, project: string
 export function readerOf(engine: Engine): StateReader {
   return async (name) => {
     const opened = await engine.open(name);
-    return opened ? (await ClusterState.read(opened)).deployed : deployedIn({});
+    return opened ? (await ClusterState.read(opened)).deployed : deployedIn(StoredResources.none);
   };
 }

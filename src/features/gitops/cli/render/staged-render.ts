@@ -9,6 +9,7 @@ import type { Defaults } from "../../../../config/defaults.ts";
 import { ConfigError } from "../../../../config/problems.ts";
 import { defaultsOf, includesDefaults } from "../../../../model/defaults/defaults.ts";
 import type { Deployed, SharedFacts } from "../../../../model/facts.ts";
+import { StoredResources } from "../../../../model/stored-resources.ts";
 import { deployedDefaults } from "../../../../program/charts/kept-defaults.ts";
 import {
   type ChartsPlan,
@@ -86,7 +87,7 @@ export async function stageRender(
 function compareWithGit(plan: Rendering, planWith: (held: Partial<Held>) => Rendering): Difference {
   const { facts, earlier } = plan;
   const chartsInGit = renderedCharts(earlier);
-  const changedCharts = stagedChanges(plan, deployedIn({}), chartsInGit);
+  const changedCharts = stagedChanges(plan, deployedIn(StoredResources.none), chartsInGit);
   const charts = plannedCharts(plan).filter(({ addon }) => !releaseKeys.has(addon));
   const ofRelease = charts.filter(({ releaseName }) => releaseName === facts.releaseName);
   // Charts wait separately, so their versions do not show the defaults.

@@ -13,7 +13,6 @@ import { type ClusterConfig, type Problem, problemIf } from "../../../../config/
 import { hasOtherCni, ownNetworkPlugin } from "../../../../config/network-plugin.ts";
 import type { Deployed, NodePlan } from "../../../../model/facts.ts";
 import { types } from "../../../../model/resource-types.ts";
-import { isPartOf } from "../../../../model/urn.ts";
 import { withOlderKeys } from "../../../../talos/config/forms/fold.ts";
 import { settingAt, stackPatches } from "../../../../talos/config/patches/stack-patches.ts";
 
@@ -134,7 +133,7 @@ export function runningChartProblem({ addon, chart, namespace }: InstalledChart)
 }
 
 function platformOf({ resources }: Deployed) {
-  return (resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
+  return [...resources.within(types.platformAddons)];
 }
 
 export function networkPluginWarnings(deployed: Deployed, config: ClusterConfig): string[] {

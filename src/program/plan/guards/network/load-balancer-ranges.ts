@@ -47,7 +47,7 @@ export function balancerEdgeHazards(
  * it may.
  */
 function canHave({ nodes, resources }: Deployed, address: string): boolean {
-  const pool = resources?.().find(({ outputs }) => outputs.kind === "CiliumLoadBalancerIPPool");
+  const pool = resources.objects().find(({ kind }) => kind === "CiliumLoadBalancerIPPool");
   if (!pool) return nodes.size > 0;
-  return new RegExp(`"${address}["/]`).test(JSON.stringify(valueAt(pool.outputs, ["spec", "blocks"]) ?? []));
+  return new RegExp(`"${address}["/]`).test(JSON.stringify(valueAt(pool, ["spec", "blocks"]) ?? []));
 }

@@ -102,34 +102,32 @@ describe("backups of a database", () => {
   }
 
   function test(title: string, work: () => Promise<void>): void {
-    it(title, () =>
-      new LiveCluster(rig.options.cluster).connect().then(async (tools) => {
-        const metadata = { namespace: `shop${++count}`, name: "orders" };
-        const spec = { storage: { size: "1Gi", storageClass: "local" }, bootstrap: { initdb: { database: "shop" } } };
-        [item, manifest, warnings] = [
-          { kind: "database", ...metadata },
-          { apiVersion, kind: "Cluster", metadata, spec },
-          [],
-        ];
-        const { kubectl } = tools;
-        context = {
-          cluster: "luna",
-          kubectl,
-          access: s3.access,
-          password: "password",
-          schedule: "37 1 * * *",
-          keepDays: 14,
-          keepAtLeast: 7,
-          barmanPlugin: true,
-          progress() {},
-          warn: (text) => warnings.push(text),
-        };
-        api().apply(plugin);
-        rig.lab.world.state.parts.s3Server = {};
-        await work();
-        await lose();
-      }),
-    );
+    it(title, async () => {
+      const metadata = { namespace: `shop${++count}`, name: "orders" };
+      const spec = { storage: { size: "1Gi", storageClass: "local" }, bootstrap: { initdb: { database: "shop" } } };
+      [item, manifest, warnings] = [
+        { kind: "database", ...metadata },
+        { apiVersion, kind: "Cluster", metadata, spec },
+        [],
+      ];
+      const { kubectl } = new LiveCluster(rig.options.cluster);
+      context = {
+        cluster: "luna",
+        kubectl,
+        access: s3.access,
+        password: "password",
+        schedule: "37 1 * * *",
+        keepDays: 14,
+        keepAtLeast: 7,
+        barmanPlugin: true,
+        progress() {},
+        warn: (text) => warnings.push(text),
+      };
+      api().apply(plugin);
+      rig.lab.world.state.parts.s3Server = {};
+      await work();
+      await lose();
+    });
   }
 
   before(async () => {

@@ -40,9 +40,7 @@ describe("backups of OpenBAO and of Secrets", () => {
     const settings = { cluster: "luna", password: "password", schedule: "37 0 * * *", keepDays: 14, keepAtLeast: 7 };
     const output = { progress() {}, warn: (text: string) => void warnings.push(text) };
     return () =>
-      new LiveCluster(rig.options.cluster)
-        .connect()
-        .then(async (tools) => work({ ...settings, ...output, access: s3.access, kubectl: tools.kubectl }));
+      work({ ...settings, ...output, access: s3.access, kubectl: new LiveCluster(rig.options.cluster).kubectl });
   }
 
   before(async () => {

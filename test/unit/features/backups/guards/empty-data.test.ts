@@ -8,6 +8,7 @@ import { Bucket } from "../../../../../src/operations/snapshots/bucket.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
 import { toolReplies, withHooks } from "../../../../support/guards.ts";
 import { logged } from "../../../../support/logged.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 import { lines, table } from "../../../../support/tables.ts";
 
 const place = { namespace: "shop", name: "db" };
@@ -84,7 +85,7 @@ describe("the hooks for databases", () => {
       secrets: { [backupSecretKey]: pulumi.output("secret") },
       deployed: {
         ...(earlier && { outputs: () => ({ addons: earlier.map((name) => ({ name })) }) }),
-        ...(stored && { resources: () => [{ outputs: stored }] }),
+        resources: stateOf(stored && { database: { type, outputs: stored } }),
       },
       deployedStack: {},
       mode: { kind: "up" },

@@ -6,10 +6,12 @@ import { rehearsalProblem } from "../../../../../src/features/backups/guards/reh
 import { checkRetiredKeys } from "../../../../../src/features/backups/guards/retired-keys.ts";
 import { historyIn } from "../../../../../src/features/backups/operations/retired-keys.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { rehearsalVariable } from "../../../../../src/operations/snapshots/rehearsal.ts";
 import { withHooks } from "../../../../support/guards.ts";
 import { logged } from "../../../../support/logged.ts";
 import { resolved, runMocked } from "../../../../support/mocks.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 import { table } from "../../../../support/tables.ts";
 
 table("the history of backup keys", historyIn, [
@@ -50,7 +52,7 @@ table(
 );
 
 const record = (step?: string) => ({
-  resources: () => [{ type: types.earlierKeys, outputs: { step, passwords: ["a"] } }],
+  resources: stateOf({ keys: { type: types.earlierKeys, outputs: { step, passwords: ["a"] } } }),
 });
 table(
   "a cluster that is getting new keys",
@@ -68,7 +70,7 @@ table(
     ["gets a reminder while it is built", { deployed: record("building") }, ["warning: cluster x is getting new keys"]],
     ["gets none in the recovery itself", { deployed: record("building"), mode: { kind: "recover" } }, []],
     ["gets none afterwards", { deployed: record() }, []],
-    ["differs from one without a state", { deployed: {} }, []],
+    ["differs from one without a state", { deployed: { resources: StoredResources.none } }, []],
   ],
 );
 

@@ -5,6 +5,7 @@ import { objectsIn } from "../../../../../src/features/gitops/delivery/rendered-
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
 import { known } from "../../../../../src/model/observation.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { checkLiveHazards, checkRenderedHazards } from "../../../../../src/program/guards/live-hazards.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { fleet } from "../../../../support/fleet.ts";
@@ -47,9 +48,10 @@ for (const apps of ["push", "agent"]) {
       ["is not checked without the setting", { to: "single" }, /^$/],
     ]) {
       it(title, async () => {
-        const urn = `urn:pulumi:sol::orrery::${types.downstreamClusters}$kubernetes:x:Object::a`;
-        const resources = repositoryObjects(planned(from).downstream).map((outputs) => ({ urn, outputs }));
-        const deployed = { ...deploy({}), isBootstrapped: true, resources: () => resources };
+        const type = "kubernetes:x:Object";
+        const urn = `urn:pulumi:sol::orrery::${types.downstreamClusters}$${type}::a`;
+        const resources = repositoryObjects(planned(from).downstream).map((outputs) => ({ urn, type, outputs }));
+        const deployed = { ...deploy({}), isBootstrapped: true, resources: StoredResources.of(resources) };
         const live = {
           claimsOnControlPlanes: async () => known([]),
           applications: async () => found ?? assert.fail("asked the cluster"),
@@ -61,7 +63,7 @@ for (const apps of ["push", "agent"]) {
       it(`${title}, with Git delivery`, async () => {
         const { facts, addons, downstream } = planned(from, undefined, { delivery: "git" });
         const inGit = Object.values(repositoryPart(facts, addons, { downstream }).files).flatMap(objectsIn);
-        const deployed = { ...deploy({}), isBootstrapped: true, resources: () => [] };
+        const deployed = { ...deploy({}), isBootstrapped: true, resources: StoredResources.none };
         const live = { applications: async () => found ?? assert.fail("asked the cluster") };
         const findings = await checkRenderedHazards(planned(to, accepted, { delivery: "git" }), deployed, inGit, live);
         assert.match(findings.map(({ kind, text }) => `${kind} ${text}`).join("\n"), expected);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { clusterApiProblems } from "../../../../../src/features/downstream/guards/cluster-api-versions.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { check, clusterWith, deploy, sharedWith } from "../../../program/plan/images/site.ts";
 
@@ -8,11 +9,14 @@ describe("a Kubernetes version that Cluster API does not support", () => {
   const release = { talos: "v1.14.1", kubernetes: "1.37.4", charts: { "cluster-api": "v1.12.10" } };
 
   it("is refused for a new management cluster", () => {
-    assert.deepEqual(check(management, release, deployedIn({})).problems, [
+    assert.deepEqual(check(management, release, deployedIn(StoredResources.none)).problems, [
       "release: has Kubernetes 1.37, which Cluster API v1.12.10 does not support (expected a release with Kubernetes 1.31 to 1.36; or set charts.cluster-api in the release stable to a version that supports it)",
     ]);
-    assert.deepEqual(check(management, { ...release, kubernetes: "1.36.8" }, deployedIn({})).problems, []);
-    assert.deepEqual(check({}, release, deployedIn({})).problems, []);
+    assert.deepEqual(
+      check(management, { ...release, kubernetes: "1.36.8" }, deployedIn(StoredResources.none)).problems,
+      [],
+    );
+    assert.deepEqual(check({}, release, deployedIn(StoredResources.none)).problems, []);
   });
 
   it("depends on the patch version of Cluster API", () => {
@@ -29,7 +33,10 @@ describe("a Kubernetes version that Cluster API does not support", () => {
   });
 
   it("does not stop the recovery of one that has lost all nodes", () => {
-    assert.deepEqual(check(management, release, { ...deployedIn({}), hasSecrets: true }).problems, []);
+    assert.deepEqual(
+      check(management, release, { ...deployedIn(StoredResources.none), hasSecrets: true }).problems,
+      [],
+    );
   });
 
   it("is found in the release of a downstream cluster", () => {

@@ -11,6 +11,7 @@ import { generatedChartsIn } from "../../../../../src/features/gitops/plan/gener
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
 import type { Deployed } from "../../../../../src/model/facts.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { fleet } from "../../../../support/fleet.ts";
 import { platformConfig } from "../../../../support/platform.ts";
@@ -32,7 +33,7 @@ for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs:
         type,
         outputs,
       }));
-      return { nodes: new Map(), clusterNames: [], urns: [], resources: () => resources } as unknown as Deployed;
+      return { nodes: new Map(), clusterNames: [], urns: [], resources: StoredResources.of(resources) } as Deployed;
     };
     const openebs = (path: string) => ({ openebs: { settings: { path: `/var/${path}` } } });
     const clusters = { media: { id: 1 }, dev: { id: 2 } };
@@ -44,7 +45,7 @@ for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs:
       assert.match(problem, /downstream\.addons\.openebs\.settings\.path: cannot change, .* \(in media, dev\)$/);
       assert.deepEqual(others, []);
       const { config, downstream } = check({ clusters, addons: openebs("new") }).plan;
-      const inGit = deployed.resources().map(({ outputs }) => outputs);
+      const inGit = deployed.resources.objects();
       assert.equal(renderedDataProblems(inGit, config, downstream).length, 1);
     });
 

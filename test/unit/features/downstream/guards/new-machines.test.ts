@@ -3,6 +3,7 @@ import { downstreamMachineProblems } from "../../../../../src/features/downstrea
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { harmfulCommitProblems } from "../../../../../src/features/gitops/cli/render/harmful-commits.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { type ClusterPlan, checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
@@ -25,11 +26,11 @@ function planned(media: object, more: object = {}, release: object = {}): Cluste
 function refused({ downstream }: ClusterPlan, next: ClusterPlan): string {
   const resources = repositoryObjects(downstream ?? assert.fail()).map((outputs) => ({
     urn: "",
-    name: "",
-    type: "",
+    type: `kubernetes:${outputs.apiVersion}:${outputs.kind}`,
     outputs,
   }));
-  return downstreamMachineProblems({ ...deployedIn({}), resources: () => resources }, next)
+  const deployed = { ...deployedIn(StoredResources.none), resources: StoredResources.of(resources) };
+  return downstreamMachineProblems(deployed, next)
     .map(({ path }) => path.replace("downstream.clusters.", ""))
     .join();
 }

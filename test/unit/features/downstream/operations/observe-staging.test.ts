@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { observeDownstream } from "../../../../../src/features/downstream/operations/observe-staging.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { LiveCluster } from "../../../../../src/operations/clients/live-cluster.ts";
 import { observeStaging } from "../../../../../src/operations/upgrade/observe-staging.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
@@ -14,7 +15,10 @@ describe("a downstream cluster of staging that has no resources in the state", (
   after(() => mock.restoreAll());
 
   async function problemWith(outputs) {
-    const deployed = { ...deployedIn({}), outputs: () => ({ downstream: { clusters: ["media"] }, ...outputs }) };
+    const deployed = {
+      ...deployedIn(StoredResources.none),
+      outputs: () => ({ downstream: { clusters: ["media"] }, ...outputs }),
+    };
     const problemOf = await observeStaging("luna", deployed, { addons: [] }, (staging) =>
       observeDownstream(staging, () => [{ name: "reloader" }]),
     );

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { clusterObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import type { Deployed } from "../../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { platformConfig } from "../../../../support/platform.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
@@ -29,6 +30,7 @@ describe("a downstream cluster that a tenant creates", () => {
   const running = {
     nodes: new Map(),
     urns: [],
+    resources: StoredResources.none,
     clusterNames: ["sol"],
     downstream: new Map([["lab", { talos: "v1.12", kubernetes: "1.32.10" }]]),
   };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { Release, StackFiles } from "../../../../../src/config/index.ts";
 import { ConfigError, describe as sentence } from "../../../../../src/config/problems.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { expectedSecrets } from "../../../../../src/program/plan/secrets.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
@@ -332,7 +333,7 @@ describe("downstream clusters of a stack", () => {
       });
       assert.deepEqual(tags, ["orrery-template", "orrery-template-200"]);
       const lab = { talos: "v1.12", kubernetes: "1.32.1", templateTag: "orrery-template" };
-      const deployed = { ...deployedIn({}), downstream: new Map([["lab", lab]]) };
+      const deployed = { ...deployedIn(StoredResources.none), downstream: new Map([["lab", lab]]) };
       assert.equal(planCluster("luna", files, { deployed }).downstream?.templates[0]?.tags[0], lab.templateTag);
     });
 
@@ -478,7 +479,7 @@ describe("downstream clusters of a stack", () => {
     assert.ok(talos && kubernetes);
     const change = (talosSteps: number, kubernetesSteps: number) => {
       const running = { talos: `v1.${talos - talosSteps}`, kubernetes: `1.${kubernetes - kubernetesSteps}.1` };
-      const deployed = { ...deployedIn({}), downstream: new Map([["media", running]]) };
+      const deployed = { ...deployedIn(StoredResources.none), downstream: new Map([["media", running]]) };
       return problemLines(() => planCluster("sol", files, { deployed })).map((text) =>
         text.replace("Pulumi.sol.yaml: orrery:cluster.", ""),
       );
@@ -498,7 +499,7 @@ describe("downstream clusters of a stack", () => {
     const [talos, kubernetes] = ["v1.12", "1.35.1"];
     const media = { talos, kubernetes, vip: "10.10.40.16", pods: "172.17.0.0/17" };
     const change = (clusters: object, network = {}) => {
-      const deployed = { ...deployedIn({}), downstream: new Map([["media", media]]) };
+      const deployed = { ...deployedIn(StoredResources.none), downstream: new Map([["media", media]]) };
       const lines = problemLines(() => planCluster("sol", filesOf({ proxmox, clusters, network }), { deployed }));
       return lines
         .filter((text) => text.includes("address"))
@@ -516,7 +517,7 @@ describe("downstream clusters of a stack", () => {
     const gateway = "10.10.40.1";
     const media = { talos: "v1.12", kubernetes: "1.35.1", infrastructure: "proxmox", vlanId: 40, gateway };
     const change = (network: object) => {
-      const deployed = { ...deployedIn({}), downstream: new Map([["media", media]]) };
+      const deployed = { ...deployedIn(StoredResources.none), downstream: new Map([["media", media]]) };
       const files = filesOf({ proxmox, clusters: { media: { id: 1 }, dev: { id: 2 } }, network });
       return problemLines(() => planCluster("sol", files, { deployed })).filter((text) => text.includes("while media"));
     };
@@ -532,7 +533,7 @@ describe("downstream clusters of a stack", () => {
   it("keep their VM network on Harvester for the same reason", () => {
     const games = { talos: "v1.12", kubernetes: "1.35.1", infrastructure: "harvester", vmNetwork: "default/vlan40" };
     const change = (network: string) => {
-      const deployed = { ...deployedIn({}), downstream: new Map([["games", games]]) };
+      const deployed = { ...deployedIn(StoredResources.none), downstream: new Map([["games", games]]) };
       const harvester = { server: "https://h.example.net", network, images: {}, sshKeyPair: "default/x" };
       const files = filesOf({ harvester, clusters: { games: { id: 1, infrastructure: "harvester" } } });
       return problemLines(() => planCluster("sol", files, { deployed })).filter((text) => text.includes("reach"));
@@ -545,7 +546,7 @@ describe("downstream clusters of a stack", () => {
 
   it("stay on their infrastructure, because the object with their addresses cannot be replaced", () => {
     const media = { talos: "v1.12", kubernetes: "1.35.1", infrastructure: "harvester" };
-    const deployed = { ...deployedIn({}), downstream: new Map([["media", media]]) };
+    const deployed = { ...deployedIn(StoredResources.none), downstream: new Map([["media", media]]) };
     const lines = problemLines(() =>
       planCluster("sol", filesOf({ proxmox, clusters: { media: { id: 1 } } }), { deployed }),
     );

@@ -7,6 +7,7 @@ import { readStackFiles } from "../../../../../src/config/load.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { deployedDownstream } from "../../../../../src/features/downstream/resources/deployed.ts";
 import { replacedBy } from "../../../../../src/features/downstream/resources/new-machines.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { homeCluster, homeShared, lan, ownRanges } from "../../../../support/home-site.ts";
@@ -23,7 +24,7 @@ describe("machines and networks of downstream clusters", () => {
       stringify({ config: { "orrery:cluster": homeCluster(media, downstream) } }),
     );
     const deployed = before && {
-      ...deployedIn({}),
+      ...deployedIn(StoredResources.none),
 
       downstream: deployedDownstream(repositoryObjects(before)),
     };

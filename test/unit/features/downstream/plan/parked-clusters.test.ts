@@ -6,6 +6,7 @@ import { types } from "../../../../../src/model/resource-types.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";
 import type { Guest } from "../../../../../src/program/plan/guards/proxmox/vm-id-conflicts.ts";
 import { type ClusterPlan, checkCluster } from "../../../../../src/program/plan/plan.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 import { managementSite } from "../../../guards/management-site.ts";
 
 describe("a downstream cluster with VMs that are off", () => {
@@ -18,7 +19,7 @@ describe("a downstream cluster with VMs that are off", () => {
     const old = workersOf(plan).replace('"nodeDrainTimeoutSeconds":0', '"nodeDrainTimeoutSeconds":300');
     const type = "kubernetes:cluster.x-k8s.io/v1beta2:MachineDeployment";
     const urn = urnOf("urn:pulumi:sol::orrery", [types.downstreamClusters, type], "workers");
-    const resources = () => [{ urn, type, name: "workers", outputs: JSON.parse(old) }];
+    const resources = stateOf({ [urn]: { type, outputs: JSON.parse(old) } });
     const worker: Guest = { kind: "VM", vmId: plan.config.id * 1000 + 999, name: "media-workers-a", host: "pve01" };
     const next = (wanted: ClusterPlan, isOff: boolean, offlineHosts: string[] = []) =>
       workersOf(withParkedClusters(wanted, { resources, offlineHosts }, [{ ...worker, isOff }], () => {}));
@@ -40,7 +41,7 @@ describe("a downstream cluster with VMs that are off", () => {
       mode: { kind: "up" },
       caller: {},
       secrets: {},
-      deployed: { resources: () => [{ urn: "", type: "", name: "", outputs: { environment } }] },
+      deployed: { resources: stateOf({ step: { type: types.localCommand, outputs: { environment } } }) },
     };
     const talos = { snapshotPassword: pulumi.output("password") };
     const itemsOf = (name: string, isParked: boolean) =>

@@ -4,13 +4,14 @@ import { machinePlacement } from "../../../../../src/features/downstream/plan/pl
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { replacedMachines } from "../../../../../src/features/downstream/resources/new-machines.ts";
 import type { MaybeObserved } from "../../../../../src/model/observed.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 
 function without(reason: string, ...hosts: string[]): MaybeObserved {
   const unavailableHosts = new Map(hosts.map((host) => [host, reason]));
-  return { ...deployedIn({}), unavailableHosts, offlineHosts: reason === "is offline" ? hosts : [] };
+  return { ...deployedIn(StoredResources.none), unavailableHosts, offlineHosts: reason === "is offline" ? hosts : [] };
 }
 
 describe("the hosts for new downstream machines", () => {
@@ -28,7 +29,7 @@ describe("the hosts for new downstream machines", () => {
   }
 
   it("change without new machines or templates", () => {
-    const [before, after] = [deployedIn({}), without("is in maintenance", "pve01")].map(
+    const [before, after] = [deployedIn(StoredResources.none), without("is in maintenance", "pve01")].map(
       (deployed) => checkCluster("sol", { shared, clusters: { sol } }, { deployed }).plan?.downstream ?? assert.fail(),
     );
     const [old, tenants] = [repositoryObjects(before), after.clusters.flatMap(({ tenant }) => tenant ?? [])];

@@ -10,6 +10,7 @@ import { repositoryObjects } from "../../../../../src/features/downstream/resour
 import { deployedDownstream } from "../../../../../src/features/downstream/resources/deployed.ts";
 import { renderStack } from "../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { holdCharts, stagedChanges } from "../../../../../src/program/charts/staged-charts.ts";
 import { chartStepProblems } from "../../../../../src/program/guards/charts/chart-steps.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
@@ -36,9 +37,10 @@ describe("the providers of Cluster API", () => {
     ...new Set(JSON.stringify(objectsOf(planned)).match(/(?<="talos(Version)?[\\":]+)v[\d.]+/g)),
   ];
   function stateWith(objects: object[], outputs = {}) {
-    const urn = `urn:pulumi:x::orrery::${types.downstreamClusters}$any::any`;
-    const resources = () => objects.map((each) => ({ urn, type: "any", inputs: each, outputs: each }));
-    return { deployed: { ...deployedIn({}), resources, outputs: () => outputs } };
+    const type = "kubernetes:core/v1:Object";
+    const urn = `urn:pulumi:x::orrery::${types.downstreamClusters}$${type}::any`;
+    const resources = StoredResources.of(objects.map((each) => ({ urn, type, inputs: each, outputs: each })));
+    return { deployed: { ...deployedIn(StoredResources.none), resources, outputs: () => outputs } };
   }
   const newer = { charts: { "cluster-api-bootstrap-talos": "0.6.13" } };
 

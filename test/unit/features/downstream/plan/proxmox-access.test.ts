@@ -5,6 +5,7 @@ import {
   renderedAccess,
 } from "../../../../../src/features/downstream/infrastructure/cluster-api-access.compat.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
@@ -34,7 +35,7 @@ function planned(settings: object = {}, existing: object = {}, site: object = { 
 const labels = { "cluster.x-k8s.io/cluster-name": "media" };
 const secret = { kind: "Secret", metadata: { name: "media-proxmox", namespace: "media", labels } };
 const stateOf = (outputs: object) => ({
-  deployed: deployedIn({ secret: { type: "kubernetes:core/v1:Secret", outputs: { ...outputs } } }),
+  deployed: deployedIn(StoredResources.of([{ urn: "secret", type: "kubernetes:core/v1:Secret", outputs }])),
 });
 
 const misnamed =

@@ -4,10 +4,12 @@ import { readStackFiles } from "../../../../../src/config/load.ts";
 import { formatOf, plannedConfiguration } from "../../../../../src/features/import/cli/planned-configuration.ts";
 import { writtenDocuments } from "../../../../../src/features/import/operations/differences.ts";
 import type { Deployed } from "../../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { type ClusterPlan, checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { projectFolder } from "../../../../../src/setup/places.js";
 import type { Open } from "../../../../support/foreign.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 
 const { shared } = readStackFiles(projectFolder);
 const endpoint = "https://k8s.example.net:6443";
@@ -26,7 +28,7 @@ function cluster(id: number, more: object = {}) {
 }
 
 function problemsOf(more: object, deployed?: Partial<Deployed>): string[] {
-  const existing = deployed && { deployed: { ...deployedIn({}), ...deployed } };
+  const existing = deployed && { deployed: { ...deployedIn(StoredResources.none), ...deployed } };
   const { problems } = checkCluster("home", { shared, clusters: { home: cluster(1, more) } }, existing);
   return problems.map(({ path, message }) => `${path.replace("orrery:cluster.", "")}: ${message}`);
 }
@@ -78,7 +80,8 @@ describe("the plan of an imported cluster", function () {
     const problemsWith = (networkDevices: unknown[]) => {
       const outputs = { vmId: 1011, disks: [{ interface: "virtio0", size: 20 }], networkDevices };
       const overrides = { homecp01: { imported: true, diskGiB: 20, dataDisksGiB: [50] } };
-      return problemsOf({ overrides }, deployedIn({ [urn]: { type: "proxmoxve:index/vmLegacy:VmLegacy", outputs } }));
+      const state = stateOf({ [urn]: { type: "proxmoxve:index/vmLegacy:VmLegacy", outputs } });
+      return problemsOf({ overrides }, deployedIn(state));
     };
     assert.deepEqual(problemsWith([device, device]), []);
     for (const gap of [null, { bridge: null, macAddress: null }]) {

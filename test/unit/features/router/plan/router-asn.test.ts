@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../src/config/index.ts";
 import { describe as sentence } from "../../../../../src/config/problems.ts";
 import { routerAsnProblems, routerAsnWarnings } from "../../../../../src/features/router/plan/router-asn.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { checkCluster, planCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
@@ -22,7 +23,7 @@ function management(network: object, downstreamNetwork: object) {
 describe("the ASN of a router that peers with the Proxmox hosts", () => {
   it("cannot be the default for downstream clusters", () => {
     const { problems } = checkCluster("sol", site({ sol: management(sdn, { router: "edge" }) }), {
-      deployed: deployedIn({}),
+      deployed: deployedIn(StoredResources.none),
     });
     assert.deepEqual(
       problems.map(sentence).filter((line) => line.includes("ASN")),
@@ -33,7 +34,7 @@ describe("the ASN of a router that peers with the Proxmox hosts", () => {
   });
 
   it("only causes a warning in a deployed cluster", () => {
-    const deployed = { ...deployedIn({}), nodes: new Map([["solcp01", {}]]) };
+    const deployed = { ...deployedIn(StoredResources.none), nodes: new Map([["solcp01", {}]]) };
     const { problems, plan } = checkCluster("sol", site({ sol: management(sdn, { router: "edge" }) }), { deployed });
     assert.doesNotMatch(problems.map(sentence).join(), /ASN/);
     assert.deepEqual(

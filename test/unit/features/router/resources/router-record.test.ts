@@ -6,6 +6,7 @@ import {
   storedRouters,
 } from "../../../../../src/features/router/resources/router-record.ts";
 import { routerScript } from "../../../../../src/features/router/resources/router-script.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { earlierScript, routerConfig, routerState, storedRouter } from "../../../../support/routers.ts";
 
 describe("the record of a router's lines", () => {
@@ -84,15 +85,29 @@ describe("the record of a router's lines", () => {
 
   it("is not found in the commands of the user's program", () => {
     const state = routerState(routerScript(plan));
-    const [own] = Object.values(state);
-    const others = {
-      "urn::backup": { ...own, outputs: { delete: "rm a" } },
-      "urn::local": { ...own, type: "command:local:Command" },
-    };
-    assert.deepEqual([...storedRouters({ ...others, ...state }).keys()], ["x-router"]);
+    const [own] = state;
+    const others = [
+      { ...own, urn: "urn::backup", outputs: { delete: "rm a" } },
+      { ...own, urn: "urn::local", type: "command:local:Command" },
+    ];
+    assert.deepEqual([...storedRouters(StoredResources.of([...others, ...state])).keys()], ["x-router"]);
   });
 
   it("previews all lines of a new step", () => {
     assert.equal(preview(stepOf(), undefined).length, 3);
+  });
+
+  it("has no lines for a script without a plan, which counts as one that deletes whole paths", () => {
+    const { set, deletesPaths } = planIn("set a\n");
+    assert.deepEqual([set, deletesPaths], [[], true]);
+  });
+
+  it("ends where the shell ends the plan", () => {
+    assert.deepEqual(planIn("cat <<'PLAN'\nset a\nPLANNED\nset b\nPLAN\nset c\n").set, ["a", "b"]);
+  });
+
+  it("keeps a current script for `updateScript`, also if it lists the lines of its last change", () => {
+    const script = routerScript({ ...plan, drop: [added], new: plan.set.slice(1) });
+    assert.equal(nextScript(stepOf({}, { updateScript: true }), "key", storedRouter(script)), script);
   });
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { preflightGuardsOf } from "../../../../../src/operations/hooks/guard-hooks.ts";
 import { observeDiskUse } from "../../../../../src/operations/nodes/vms/disk-use.ts";
 import { vmHooks } from "../../../../../src/operations/nodes/vms/update-hooks.ts";
@@ -39,6 +40,7 @@ describe("a data disk that leaves its VM", () => {
         ["cp", { address: "10.0.0.11" }],
         ["wk", { address: "10.0.0.21", role: "worker" }],
       ]),
+      resources: StoredResources.none,
       isBootstrapped: true,
       release: { talos: "v1.13.9" },
       talosconfig: () => "context: x",

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RequestError } from "../../../../../src/model/request-error.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { withErasureMarks } from "../../../../../src/operations/nodes/vms/erasure-hooks.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { runMocked } from "../../../../support/mocks.ts";
@@ -32,7 +33,7 @@ describe("the PVCs of a VM that is created again", () => {
       const erasures = join(folder, "erased-nodes");
       const sources = {
         api: { call: async () => (error ? Promise.reject(error) : {}) },
-        deployed: { ...deployedIn({}), nodes: new Map([["lunacp01", node]]) },
+        deployed: { ...deployedIn(StoredResources.none), nodes: new Map([["lunacp01", node]]) },
         talos: "v1.14.0",
         erasureFolder: folder,
         isImported: () => isImported,

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import openbao from "../../../../../src/catalogue/openbao/openbao.ts";
 import { openbaoSetUpWarnings } from "../../../../../src/program/guards/addons/openbao-set-up.ts";
+import { stateWithObjects } from "../../../../support/stored-state.ts";
 
 describe("an edit of OpenBAO's selfSetUp", () => {
   const objectsOf = (clusters: string[], domain = "a.example") =>
     openbao.objectsBefore({ name: "sol", domain }, { selfSetUp: { clusters } });
   const warning = (objectsBefore: object[], stored = objectsOf(["sol", "luna"])) =>
-    openbaoSetUpWarnings([{ objectsBefore }], { resources: () => stored.map((outputs) => ({ outputs })) }).join();
+    openbaoSetUpWarnings([{ objectsBefore }], { resources: stateWithObjects(stored) }).join();
 
   it("lists the roles to create, delete and change", () => {
     assert.match(

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { clusterSchema } from "../../../../../src/config/cluster.ts";
 import { finding } from "../../../../../src/model/findings.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
+import { urnOf } from "../../../../../src/model/urn.ts";
 import { settled } from "../../../../../src/program/guards/charts/api-rejections.ts";
 import { runChanges } from "../../../../../src/program/guards/charts/run-changes.ts";
 
@@ -61,7 +63,7 @@ describe("an error with which the cluster has answered", () => {
     const changesWith = (patch: object): object[] => {
       const config = clusterSchema.parse({ id: 1, release: "stable", machine: { patches: [patch] } });
       const plan = { addons: [], config, facts: { name: "x", nodes: [], release } };
-      return runChanges(plan, { release }, {}, false);
+      return runChanges(plan, { release, resources: StoredResources.none }, {}, false);
     };
     const access = changesWith({ machine: { features: { kubernetesTalosAPIAccess: { enabled: true } } } });
     assert.ok(!isRefused("kinds", access));
@@ -75,7 +77,9 @@ describe("an error with which the cluster has answered", () => {
     const secrets = [{ ...metadata, configKey: "key", keys: { password: "{value}" } }];
     const addons = [{ ...neighbors[2], secrets, objects: [], objectsBefore: [] }];
     const __inputs = { apiVersion: "v1", kind: "Secret", metadata, stringData: { password: "old" } };
-    const resources = () => [{ type: "kubernetes:core/v1:Secret", name: "x-secret-shop-a", outputs: { __inputs } }];
+    const type = "kubernetes:core/v1:Secret";
+    const urn = urnOf({ project: "orrery", stack: "x" }, [type], "x-secret-shop-a");
+    const resources = StoredResources.of([{ urn, type, outputs: { __inputs } }]);
     const count = (key: string, kubernetes = "1.35.0", isRefreshed = false): number => {
       const plan = { addons, config: {}, facts: { name: "x", nodes: [], release: { kubernetes } } };
       return runChanges(plan, { resources, release: { kubernetes: "1.35.0" } }, { key }, isRefreshed).length;

@@ -11,6 +11,7 @@ import { guardSettingsRecord } from "../../../../../src/program/guards/older-rel
 import { storedGuardSettings } from "../../../../../src/program/read/guard-settings.ts";
 import { git } from "../../../../support/dated-git.ts";
 import { testGuard } from "../../../../support/guards.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 
 describe("a checkout, compared with the deployed one", () => {
   let root: string;
@@ -135,6 +136,6 @@ describe("a checkout, compared with the deployed one", () => {
     const usual = guardSettingsRecord(settings);
     assert.throws(() => overridesIn({}, usual.guardSettings), /optionalGuards.filter is not a function/);
     for (const outputs of [usual, { guardSettings: settings }])
-      assert.deepEqual(storedGuardSettings([{ type: types.deletionGuard, outputs }]), settings);
+      assert.deepEqual(storedGuardSettings(stateOf({ guard: { type: types.deletionGuard, outputs } })), settings);
   });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { planAddons } from "../../../../../src/addons/plan/addon-plan.ts";
 import { leavingPolicyWarnings } from "../../../../../src/program/guards/network/removed-policies.ts";
+import { stateWithObjects } from "../../../../support/stored-state.ts";
 import { configOf, factsOf } from "../../../addons/facts.ts";
 
 describe("the removal of network-policies", () => {
@@ -8,8 +9,7 @@ describe("the removal of network-policies", () => {
     planAddons(configOf({ addons: Object.fromEntries(names.map((name) => [name, true])) }), factsOf("sol")).addons;
   function warnings(before: string[], after: string[]) {
     const objects = planned(before).flatMap((addon) => addon.objects);
-    const resources = () => objects.map((outputs) => ({ urn: "", name: "", type: "", outputs }));
-    return leavingPolicyWarnings(planned(after), { resources });
+    return leavingPolicyWarnings(planned(after), { resources: stateWithObjects(objects) });
   }
 
   it("warns of an add-on that starts under the old policy", () => {

@@ -1,3 +1,4 @@
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { inspectMachine } from "../../../../../src/operations/observed/hardware-requirements.ts";
 import {
   bytesIn,
@@ -244,7 +245,13 @@ describe("the install disk", () => {
       async ({ planned = [metal("box")], format = "xfs", stage = "maintenance", ...deployed }) => {
         replies.set(/machinestatus/, { spec: { stage } }).set(/get disks/, { spec: disk("sda") });
         replies.set(/discoveredvolumes/, { spec: { dev_path: "/dev/sda", name: format } }).set(/blockdevices/, "");
-        const state = { nodes: new Map(), isBootstrapped: true, talosconfig: () => "context: x", ...deployed };
+        const state = {
+          nodes: new Map(),
+          resources: StoredResources.none,
+          isBootstrapped: true,
+          talosconfig: () => "context: x",
+          ...deployed,
+        };
         return lines(await checkInstallDisks({ nodes: planned, release: { talos: "v1.13.9" } }, state));
       },
       [

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Deployed } from "../../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import {
   checkJoiningControlPlanes,
   joiningProblems,
@@ -59,6 +60,7 @@ describe("a control plane that joins an imported cluster", () => {
       const deployed: Deployed = {
         nodes: new Map([["two", { role: "controlplane", address: "192.168.7.12" }]]),
         clusterNames: ["old"],
+        resources: StoredResources.none,
         hasSecrets: true,
         isBootstrapped: true,
         talosconfig: () => "talosconfig",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Deployed } from "../../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { checkRunningNodes } from "../../../../../src/program/guards/nodes/running-nodes.ts";
 import type { Guest } from "../../../../../src/program/plan/guards/proxmox/vm-id-conflicts.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
@@ -28,7 +29,14 @@ describe("checkRunningNodes", () => {
     start?: Parameters<typeof checkRunningNodes>[4],
     wanted = plan,
   ): Promise<string[]> {
-    const state = { nodes: new Map(), clusterNames: ["luna"], hasSecrets: true, urns: [], ...deployed };
+    const state = {
+      nodes: new Map(),
+      clusterNames: ["luna"],
+      hasSecrets: true,
+      urns: [],
+      resources: StoredResources.none,
+      ...deployed,
+    };
     const { findings, unfinished: vms } = await checkRunningNodes("luna", wanted, state, guests, start, groups);
     unfinished = vms.map(({ name }) => name);
     return findings.flatMap(({ text }) => text.split("\n").slice(1));

@@ -13,6 +13,7 @@ import { guardOwnResources } from "../../../../../src/program/guards/own-resourc
 import { storedHooksRecord } from "../../../../../src/program/guards/own-resources/stored-hooks.compat.ts";
 import { testGuard, withHooks } from "../../../../support/guards.ts";
 import { processOf, replaceTools } from "../../../../support/processes.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 import { table } from "../../../../support/tables.ts";
 
 /** Only the mocks count the stack as a parent. */
@@ -106,7 +107,7 @@ async function run({ planned = [], stored = [], steps, here = [], there = undefi
   const program = async (): Promise<void> => {
     Object.assign(passedRefusals(), { isUpdate: () => isUpdate, destroyProblem: async () => refusal });
     pulumi.runtime._setIsDryRun(isPreview);
-    guardOwnResources(".", Promise.resolve(state));
+    guardOwnResources(".", Promise.resolve(stateOf(state)));
     pulumi.runtime._setIsDryRun(false);
     const objects = programObjects();
     objects.plan.resolve({ addons: addons.map((name) => ({ name, namespace: "shop" })), allowDataLoss: [] });
@@ -479,7 +480,7 @@ describe("the Kubernetes resources of the user's program", () => {
 
   table(
     "are known before the program has constructed them",
-    (stored) => storedHooksRecord(new ProgramObjects(), stored),
+    (stored) => storedHooksRecord(new ProgramObjects(), stateOf(stored)),
     [
       ["in a chart", { [urn(old.type, "login", "kubernetes:helm.sh/v3:Chart")]: old }, { hasObjectHooks: true }],
       ["not in an add-on", { [urn(old.type, "login", types.platformAddons)]: old }, {}],

@@ -1,6 +1,7 @@
 import { mock } from "node:test";
 import { RequestError } from "../../../../../src/model/request-error.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";
 import { unprovenProblem } from "../../../../../src/operations/observed/owned-vms.ts";
 import { undeletableVmFindings } from "../../../../../src/program/guards/proxmox/unavailable-hosts.ts";
@@ -77,7 +78,7 @@ describe("an endpoint that has left the stack file", () => {
         Array.isArray(answer) ? { data: answer.map((node) => ({ node })) } : Promise.reject(answer),
       );
       const old = { name: "proxmox-c", hosts: ["c", "d"], endpoint: "https://c.invalid:8006" };
-      await formerGroup(old, { proxmox: { hosts: isMerged ? { c: {} } : {} } }, resources);
+      await formerGroup(old, { proxmox: { hosts: isMerged ? { c: {} } : {} } }, StoredResources.of(resources));
     },
     [
       ["with its images", { resources: [image("c")] }, undefined],

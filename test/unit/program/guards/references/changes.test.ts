@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { downstreamChanges } from "../../../../../src/features/downstream/guards/downstream-deliveries.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";
+import { chartRecords } from "../../../../../src/program/charts/changed-releases.ts";
 import { isObject, ownChange } from "../../../../../src/program/guards/references/deliveries.ts";
 import { checkUsedObjects } from "../../../../../src/program/guards/references/used-objects.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
@@ -24,10 +26,11 @@ describe("the add-ons of a cluster before a change", () => {
   const inGit = (...objects) => ({ addons: new Map([["shop", objects]]), downstream: [] });
   const titles = ({ before }) =>
     before.map(({ name, objects }) => [name, ...objects.map(({ metadata }) => metadata.name)].join(" "));
-  const releases = { resources: () => [release("other"), release("shop")] };
+  const empty = { resources: StoredResources.none };
+  const releases = { resources: StoredResources.of([release("other"), release("shop")]) };
 
   for (const [title, deployed, expected] of [
-    ["nothing", {}, ["shop rendered"]],
+    ["nothing", empty, ["shop rendered"]],
     ["only its name", releases, ["other", "shop rendered"]],
     ["its values", { ...releases, chartOf: () => ({ values: {} }) }, ["other", "shop"]],
     ["its objects", stateOf(plan(addon("shop", [stored]))), ["shop stored"]],
@@ -39,20 +42,32 @@ describe("the add-ons of a cluster before a change", () => {
 
   it("lack an object that stays when it leaves Git", () => {
     const kept = marked("v1/ConfigMap shop/kept", inWave(1));
-    assert.deepEqual(titles(ownChange(plan(), {}, inGit(kept, rendered))), ["shop rendered"]);
-    assert.deepEqual(titles(ownChange(plan(addon("shop", [kept])), {}, inGit(kept))), ["shop kept"]);
+    assert.deepEqual(titles(ownChange(plan(), empty, inGit(kept, rendered))), ["shop rendered"]);
+    assert.deepEqual(titles(ownChange(plan(addon("shop", [kept])), empty, inGit(kept))), ["shop kept"]);
   });
 
   it("are only the releases of the platform", () => {
     const others = [resource("my:index:Shop", types.helmRelease, "a"), resource(types.platformAddons, "x:y:Z", "b")];
-    assert.deepEqual(titles(ownChange(plan(), { resources: () => others })), []);
+    assert.deepEqual(titles(ownChange(plan(), { resources: StoredResources.of(others) })), []);
     assert.equal(isObject({ kind: "Secret" }), false);
+  });
+
+  it("get a new chart if the values of a release from Git differ from those of the last run", () => {
+    const repository = { url: "https://git.example.net/clusters.git", takesOver: true };
+    const withValues = (values: object) =>
+      planOf({ flux: { settings: { repository } }, reloader: { delivery: "flux", values } });
+    const [earlier, next] = [withValues({}), withValues({ reloader: { logLevel: "debug" } })];
+    const type = types.platformAddons;
+    const component = { type, urn: urnOf({ project: "p", stack: "x" }, [type], "x") };
+    const deployed = { resources: StoredResources.of([{ ...component, outputs: chartRecords(earlier, empty) }]) };
+    const isNew = (each) => ownChange(each, deployed).hasNewChart("reloader");
+    assert.deepEqual([isNew(earlier), isNew(next)], [false, true]);
   });
 
   it("keep a chart that the state does not know", () => {
     const { provided, hasNewChart } = ownChange(plan(addon("shop", [], { name: "shop", version: "1.0.0" })), {
       chartOf: () => ({ values: {} }),
-      resources: () => [release("shop")],
+      resources: StoredResources.of([release("shop")]),
     });
     assert.deepEqual([provided, hasNewChart("shop")], [["cni", "crd:shop"], false]);
   });

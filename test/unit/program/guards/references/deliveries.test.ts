@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { loadBalancerPool } from "../../../../../src/catalogue/cilium/announcements.ts";
+import { downstreamChanges } from "../../../../../src/features/downstream/guards/downstream-deliveries.ts";
 import { objectsInGit } from "../../../../../src/features/gitops/cli/render/live-guards.ts";
 import { generatedChartsIn } from "../../../../../src/features/gitops/plan/generated-charts.compat.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { type ClusterPlan, planCluster } from "../../../../../src/program/plan/plan.ts";
 import { managementSite } from "../../../guards/management-site.ts";
 import { judge, object, planOf, route, service, stateOf } from "./site.ts";
@@ -130,4 +132,48 @@ describe("the guard of used objects, with other deliveries", () => {
       });
     });
   }
+});
+
+describe("the objects that a downstream cluster had before a change", () => {
+  const [earlier, planned] = ["10.10.50.16/28", "10.10.50.32/28"];
+  const owner = (name: string, ranges?: string, kind = "Cluster") => ({
+    kind,
+    metadata: { name, labels: {}, annotations: { "orrery/load-balancers": ranges } },
+  });
+
+  function objectsBefore(owners: object[], delivered: object[] = []) {
+    const metadata = { name: "downstream-cilium-objects" };
+    const platform = [
+      { kind: "ClusterProfile", metadata, spec: { clusterSelector: {} } },
+      { kind: "ConfigMap", metadata, data: { objects: delivered.map((each) => JSON.stringify(each)).join("\n---\n") } },
+    ];
+    const downstream = {
+      platform,
+      files: {},
+      addons: { media: [{ name: "cilium", namespace: { name: "kube-system" }, provides: [] }] },
+      addonFacts: { media: { addresses: { loadBalancerRanges: [planned] }, nodes: [] } },
+    };
+    const inGit = { addons: new Map(), downstream: [...owners, ...platform] };
+    const [{ before }] = downstreamChanges({ downstream, config: {} }, { resources: StoredResources.none }, inGit);
+    return before.flatMap(({ objects }) => objects);
+  }
+
+  it("have the range of its own Cluster", () => {
+    const others = [{ kind: "Cluster" }, owner("shop", planned), owner("media", planned, "ConfigMap")];
+    assert.deepEqual(objectsBefore([...others, owner("media", earlier)]), loadBalancerPool([earlier]));
+  });
+
+  it("have no pool without a range, and the planned one if the range is unknown", () => {
+    assert.deepEqual(objectsBefore([owner("media", "")]), []);
+    assert.deepEqual(objectsBefore([owner("media")]), loadBalancerPool([planned]));
+  });
+
+  it("include other pools and other objects with the pool's name, but no empty documents", () => {
+    const others = [
+      { apiVersion: "cilium.io/v2", kind: "CiliumLoadBalancerIPPool", metadata: { name: "second" } },
+      { apiVersion: "cilium.io/v2alpha1", kind: "CiliumL2AnnouncementPolicy", metadata: { name: "default" } },
+    ];
+    const delivered = [...loadBalancerPool([planned]), {}, ...others];
+    assert.deepEqual(objectsBefore([owner("media", earlier)], delivered), [...others, ...loadBalancerPool([earlier])]);
+  });
 });

@@ -1,6 +1,7 @@
 /** The guard of used objects, together with fixed addresses, kept listeners and a second gateway. */
 import assert from "node:assert/strict";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { withDeployedListeners } from "../../../../../src/program/plan/kept/listeners.ts";
 import type { ClusterPlan } from "../../../../../src/program/plan/plan.ts";
 import { judge, object, planOf, route, service, stateOf } from "./site.ts";
@@ -88,7 +89,7 @@ describe("the guard of used objects, for a fixed address", () => {
     const stack = { type: types.deletionGuard, name: "x", urn: `urn:pulumi:x::orrery::${types.deletionGuard}::x` };
     const state = {
       ...direct,
-      resources: () => [...direct.resources(), { ...stack, outputs: { nodes: [], addons: before.addons } }],
+      resources: StoredResources.of([...direct.resources, { ...stack, outputs: { nodes: [], addons: before.addons } }]),
     };
     assert.deepEqual((await judge(before, before, live, { state })).asked, []);
   });

@@ -7,6 +7,7 @@ import { clusterObjects, sharedObjects } from "../../../../../src/features/downs
 import { groupOf } from "../../../../../src/model/facts.ts";
 import { conclude, textsOf } from "../../../../../src/model/findings.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";
 import { checkUsedObjects } from "../../../../../src/program/guards/references/used-objects.ts";
 import type { ClusterPlan } from "../../../../../src/program/plan/plan.ts";
@@ -60,7 +61,7 @@ export function stateOf({ facts, addons, downstream }: ClusterPlan, others: obje
   });
   const custom = "kubernetes:example.net/v1:Object";
   const ofDownstream = downstream ? [...downstream.clusters.flatMap(clusterObjects), ...sharedObjects(downstream)] : [];
-  const resources = [
+  const resources = StoredResources.of([
     ...addons.flatMap((addon) => {
       const { name, version, values, chart, namespace, objects } = addon;
       const release = { name, version, chart: chart && archivePath(chart), namespace: namespace.name, values };
@@ -73,8 +74,8 @@ export function stateOf({ facts, addons, downstream }: ClusterPlan, others: obje
     }),
     ...ofDownstream.map((each, index) => resource(types.downstreamClusters, custom, `object-${index}`, each)),
     ...others.map((each, index) => resource("my:index:Shop", custom, `own-${index}`, each)),
-  ];
-  return { ...deployedAddons(resources, {}), isBootstrapped: true, resources: () => resources };
+  ]);
+  return { ...deployedAddons(resources, {}), isBootstrapped: true, resources };
 }
 
 /** Like kubectl, accepts the singular and the plural of a kind. */

@@ -464,7 +464,7 @@ describe("the guard of used objects", () => {
 
     it("finds the classes of a removed chart that is not in the catalogue", async () => {
       const [plan, state] = [planOf(), stateOf(planOf({ reloader: true }))];
-      const { outputs } = state.resources().find(({ name }) => name === "x-reloader");
+      const { outputs } = [...state.resources].find(({ name }) => name === "x-reloader");
       const resourceNames = { "IngressClass.networking.k8s.io/networking.k8s.io/v1": ["traefik"] };
       Object.assign(outputs, { name: "traefik", resourceNames });
       const { refusal } = await judge(plan, plan, [ingress({ ingressClassName: "traefik" })], { state });

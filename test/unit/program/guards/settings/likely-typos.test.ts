@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { exampleKey } from "../../../../../src/addons/backup-store.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { clusterWarnings } from "../../../../../src/program/cluster/warnings.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { check } from "../../plan/images/site.ts";
 
 function warningsOf(changes: Record<string, unknown>): string {
-  const deployed = deployedIn({});
+  const deployed = deployedIn(StoredResources.none);
   const { plan } = check(changes, {}, deployed);
   const found = { published: plan.shared, guests: [], deployed, unfinished: [], heldBecause: "held" };
   return clusterWarnings("x", plan, found as never).join("\n");

@@ -18,6 +18,7 @@ import { apiWith, testGuard } from "../../../../support/guards.ts";
 import { logged } from "../../../../support/logged.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 import { lines, table } from "../../../../support/tables.ts";
 
 const vm = (vmId: number, name: string, ...tags: string[]) => ({
@@ -188,7 +189,7 @@ describe("clusters that use the stack shared", () => {
       const { pve01: _, ...hosts } = shared.proxmox.hosts;
       const files = { shared: { ...shared, proxmox: { ...shared.proxmox, hosts } }, clusters: {} };
       const refusal = (proxmox: Proxmox) =>
-        checkLostResources({ zone }, files, proxmox, [])
+        checkLostResources(stateOf({ zone }), files, proxmox, [])
           .then(obey)
           .then(() => undefined, messageOf);
       const message = `VMs on pve01 would lose their network (${guest.name}); deploy their clusters first, which moves them: pulumi up -s <stack>`;
@@ -211,7 +212,7 @@ describe("clusters that use the stack shared", () => {
       [[], live],
     ]) {
       const refusal = (proxmox: Proxmox) =>
-        checkLostResources(state, files, { ...proxmox, api: client }, stacks)
+        checkLostResources(stateOf(state), files, { ...proxmox, api: client }, stacks)
           .then(obey)
           .then(() => "accepted", messageOf);
       assert.match(await checked(refusal, [terracp01], stacks), /would lose their boot image \(terracp01\)/);
@@ -240,7 +241,7 @@ describe("clusters that use the stack shared", () => {
       file.datastoreId = storage;
       return checked(
         async (proxmox) => {
-          await checkLostResources(state, files, proxmox, [])
+          await checkLostResources(stateOf(state), files, proxmox, [])
             .then(obey)
             .catch(({ message }) => assert.fail(message));
           return "accepted";
@@ -272,7 +273,7 @@ describe("the guards of the stack shared", () => {
       shared: testShared({ sdn }),
       clusters: { luna: testCluster({ id: 102, network: { mode: "sdn" } }, "luna") },
     };
-    const context = { state, api: apiWith({ controllers }) };
+    const context = { state: stateOf(state), api: apiWith({ controllers }) };
     const options = { mode: { kind: "up" }, caller: {} };
     return checked(
       (proxmox) => checkSharedPlan(files, ["luna", "app"], { ...proxmox, former }, context, options),
@@ -309,9 +310,11 @@ describe("a change of the stack shared", () => {
   table(
     "takes nothing from VMs",
     ({ state, shared, vms = [lunacp01], all = renamed, changes }) =>
-      checked((proxmox) => checkLostResources(state, { shared, clusters: all }, { ...proxmox, ...changes }, []), vms, [
-        "app2",
-      ]).then(lines),
+      checked(
+        (proxmox) => checkLostResources(stateOf(state), { shared, clusters: all }, { ...proxmox, ...changes }, []),
+        vms,
+        ["app2"],
+      ).then(lines),
     [
       [
         "and needs no answer if it removes nothing",
@@ -363,7 +366,7 @@ describe("a change of the stack shared", () => {
     const check = () => {
       const groups = [{ hosts: [], suffix: "", provider: new Provider("proxmox", {}) }];
       return checkLostResources(
-        { image: image("local") },
+        stateOf({ image: image("local") }),
         { shared: site({}), clusters: renamed },
         { groups, api },
         [],

@@ -5,6 +5,7 @@ import { urnOf } from "../../../../../src/model/urn.ts";
 import { checkForeignController } from "../../../../../src/program/guards/shared/foreign-controller.ts";
 import { foreignUsersProblem, sdnRemovalProblem } from "../../../../../src/program/guards/shared/foreign-users.ts";
 import { apiWith } from "../../../../support/guards.ts";
+import { stateOf } from "../../../../support/stored-state.ts";
 import { lines, table } from "../../../../support/tables.ts";
 
 const resource = (type: string, name: string, outputs = {}, ...parents: string[]) => ({
@@ -18,7 +19,7 @@ const stored = {
   finalizer: resource(types.sdnApplier, "sdn-finalizer"),
   applier: resource(types.sdnApplier, "sdn-applier"),
 };
-const stateOf = (...names: string[]) => Object.assign({}, ...names.map((name) => stored[name]));
+const storedOf = (...names: string[]) => Object.assign({}, ...names.map((name) => stored[name]));
 const ownZone = { zone: "z1", controller: "evpn", "vrf-vxlan": 100 };
 const canAudit = { permissions: { "/vms": { "VM.Audit": 1 } } };
 
@@ -40,7 +41,7 @@ describe("the EVPN controller", () => {
   table(
     "is Orrery's",
     async ({ state = [], controllers = [other], zones = [], wanted = sdn }) => {
-      const context = { state: stateOf(...state), api: apiWith({ controllers, zones }) };
+      const context = { state: stateOf(storedOf(...state)), api: apiWith({ controllers, zones }) };
       return lines(await checkForeignController({ sdn: wanted ?? undefined, proxmox: { hosts: {} } }, context));
     },
     [
@@ -123,32 +124,44 @@ describe("what other guests use in the SDN", () => {
   });
   const [hosts, withVnet] = [{ a: {}, b: {} }, { vnets: { office: {} } }];
   const full = { ...stored.zone, ...vnet("vnet-office") };
-  table("stays", ([config, state = full]) => sdnRemovalProblem({ proxmox: { hosts }, ...config }, { api, state }), [
-    ["if nothing is removed", [{ sdn: withVnet }], undefined],
-    ["as a VNet", [{ sdn: { vnets: {} } }], /^cannot delete the VNet office, because it is used by VM 200[^\n]*$/],
-    ["as the last VNet", [{ sdn: {} }], /^cannot delete the VNet office/],
-    ["as a VNet of a removed zone", [{}], /^cannot delete the VNet office[^\n]*$/],
-    ["but a program's own VNet is not removed", [{ sdn: {} }, { ...stored.zone, ...vnet("mine") }], undefined],
-    ["as a zone", [{ proxmox: { hosts: {} } }, stored.zone], /^cannot delete the zone z1, because it has VNets[^\n]*$/],
-    ["as a host of the zone", [{ sdn: withVnet, proxmox: { hosts: { a: {} } } }], /^cannot remove b from the zone z1/],
+  table(
+    "stays",
+    ([config, state = full]) => sdnRemovalProblem({ proxmox: { hosts }, ...config }, { api, state: stateOf(state) }),
     [
-      "and a zone without a list of hosts loses none",
-      [{ sdn: {} }, resource(types.sdnZone, "zone", { resourceId: "z1" })],
-      undefined,
+      ["if nothing is removed", [{ sdn: withVnet }], undefined],
+      ["as a VNet", [{ sdn: { vnets: {} } }], /^cannot delete the VNet office, because it is used by VM 200[^\n]*$/],
+      ["as the last VNet", [{ sdn: {} }], /^cannot delete the VNet office/],
+      ["as a VNet of a removed zone", [{}], /^cannot delete the VNet office[^\n]*$/],
+      ["but a program's own VNet is not removed", [{ sdn: {} }, { ...stored.zone, ...vnet("mine") }], undefined],
+      [
+        "as a zone",
+        [{ proxmox: { hosts: {} } }, stored.zone],
+        /^cannot delete the zone z1, because it has VNets[^\n]*$/,
+      ],
+      [
+        "as a host of the zone",
+        [{ sdn: withVnet, proxmox: { hosts: { a: {} } } }],
+        /^cannot remove b from the zone z1/,
+      ],
+      [
+        "and a zone without a list of hosts loses none",
+        [{ sdn: {} }, resource(types.sdnZone, "zone", { resourceId: "z1" })],
+        undefined,
+      ],
+      ["and nothing is removed before a zone exists", [{ sdn: {} }, {}], undefined],
     ],
-    ["and nothing is removed before a zone exists", [{ sdn: {} }, {}], undefined],
-  ]);
+  );
 
   table(
     "stops a destroy",
-    ([state, api]) => foreignUsersProblem({ sdn: withVnet, proxmox: { hosts } }, { api, state }),
+    ([state, api]) => foreignUsersProblem({ sdn: withVnet, proxmox: { hosts } }, { api, state: stateOf(state) }),
     [
       ["not with an empty state", [{}, api], undefined],
       ["for a zone", [stored.zone, api], /^cannot delete the zone z1/],
       ["for a VNet", [full, api], /^cannot delete the VNet office/],
       [
         "for a controller",
-        [stateOf("controller", "applier"), apiWith({ controllers: [{ controller: "evpn" }] })],
+        [storedOf("controller", "applier"), apiWith({ controllers: [{ controller: "evpn" }] })],
         /no longer Orrery's/,
       ],
     ],
@@ -176,7 +189,7 @@ describe("a boot image", () => {
         permissions: { ...canAudit.permissions, "/storage/local": { "Datastore.Allocate": 1 } },
         ...replies,
       });
-      return usedImagesProblems({ state, api }, { retiredImages, proxmox: { storages } });
+      return usedImagesProblems({ state: stateOf(state), api }, { retiredImages, proxmox: { storages } });
     },
     [
       ["if no VM has it", {}, []],

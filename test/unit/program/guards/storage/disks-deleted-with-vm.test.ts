@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
+import { urnOf } from "../../../../../src/model/urn.ts";
 import { VmDeletions } from "../../../../../src/operations/observed/vm-deletions.ts";
 import { deletedDisks } from "../../../../../src/program/guards/storage/disks-deleted-with-vm.ts";
 import { apiWith } from "../../../../support/guards.ts";
@@ -16,7 +18,8 @@ describe("the disks of a removed node", () => {
     ["another guest has its ID", { kind: "lost" }, { host: "a" }, false],
   ] as const) {
     it(`${isRefused ? "stop" : "do not stop"} the run if ${situation}`, async () => {
-      const deployed = { nodes: new Map([["wk", { live }]]), vmRecords: { vms: { wk: { disks: [] } } } };
+      const vmRecords = { vms: { wk: { disks: [] } } };
+      const deployed = { nodes: new Map([["wk", { live }]]), resources: StoredResources.none, vmRecords };
       const removed = [{ claim: { name: "wk", vmId: 100 }, ownership }];
       const found = await deletedDisks(new VmDeletions(apiWith(), []), removed, deployed, false);
       assert.deepEqual(
@@ -27,7 +30,8 @@ describe("the disks of a removed node", () => {
   }
 
   it("are judged with the VM in the state, whose host the provider uses", async () => {
-    const resources = () => [{ type: types.vm, name: "wk", outputs: { nodeName: "b" } }];
+    const urn = urnOf({ project: "orrery", stack: "x" }, [types.talosCluster, types.vm], "wk");
+    const resources = StoredResources.of([{ urn, type: types.vm, outputs: { nodeName: "b" } }]);
     const removed = [{ claim: { name: "wk", vmId: 100 }, ownership: own({}) }];
     const [{ text }] = await deletedDisks(new VmDeletions(apiWith(), []), removed, { resources }, false);
     assert.match(text, /it was moved to a/);

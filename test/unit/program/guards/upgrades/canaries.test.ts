@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readStackFiles, releaseSchema } from "../../../../../src/config/index.ts";
 import { describe as describeProblem } from "../../../../../src/config/problems.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { pauseAtCanaries } from "../../../../../src/program/guards/upgrades/canaries.ts";
 import { fleet } from "../../../../support/fleet.ts";
 import { testGuard } from "../../../../support/guards.ts";
@@ -20,7 +21,15 @@ describe("a release with canaries", () => {
   async function pause(next: object, { cluster = {}, state = {}, staged = undefined } = {}) {
     const releases = { stable: releaseWith(next) };
     const sol = testCluster({ rollout: { canaries: ["solcp01"] }, ...cluster });
-    const deployed = { nodes: new Map(), clusterNames: [], hasSecrets: true, urns: [], release: record(), ...state };
+    const deployed = {
+      nodes: new Map(),
+      clusterNames: [],
+      hasSecrets: true,
+      urns: [],
+      resources: StoredResources.none,
+      release: record(),
+      ...state,
+    };
     const files = { shared: { ...testShared(), releases }, clusters: { sol } };
     const result = await pauseAtCanaries("sol", files, { releases, images: {} }, deployed, staged);
     return { ...result, text: result.problems.map(describeProblem).join() };
@@ -93,7 +102,14 @@ describe("a release with canaries", () => {
     sol.downstream.clusters.media.release = sol.release;
     const refusal = async (name: string) => {
       const release = { ...record(), ...shared.releases[sol.release], kubernetes: "1.35.1", name };
-      const deployed = { nodes: new Map(), clusterNames: [], hasSecrets: true, urns: [], release };
+      const deployed = {
+        nodes: new Map(),
+        clusterNames: [],
+        hasSecrets: true,
+        urns: [],
+        resources: StoredResources.none,
+        release,
+      };
       const available = { releases: shared.releases, images: {} };
       const { problems } = await pauseAtCanaries("sol", { shared, clusters }, available, deployed);
       return problems.map(describeProblem).join();

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { describe as lineOf } from "../../../../../src/config/index.ts";
 import { dnsCommands } from "../../../../../src/features/router/resources/router-dns.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { forwardingOf } from "../../../../../src/program/plan/dns/forwarding.ts";
 import { lookupsOf } from "../../../../../src/program/plan/dns/lookups.ts";
 import { checkCluster, type Existing, planCluster } from "../../../../../src/program/plan/plan.ts";
@@ -25,7 +26,7 @@ function example(edits: Edits = {}, clusters = {}) {
   return { shared: parseShared(read("shared")["orrery:shared"], "Pulumi.shared.yaml"), clusters: { sol, ...clusters } };
 }
 
-const isNew: Existing = { deployed: deployedIn({}) };
+const isNew: Existing = { deployed: deployedIn(StoredResources.none) };
 const asksCloudflare = { "10.255.0.254": "1.1.1.1" };
 const inSol = (line: string) => ({ "    id: 101\n": `    id: 101\n    ${line}\n` });
 const problems = (edits: Edits) => checkCluster("sol", example(edits), isNew).problems.map(lineOf);
@@ -72,7 +73,7 @@ describe("host names that a cluster must resolve", () => {
 
   it("cause only a warning if the cluster runs, or if its state is not known", () => {
     const node = ["solcp01", { role: "controlplane" }] as never;
-    for (const existing of [{}, { deployed: { ...deployedIn({}), nodes: new Map([node]) } }]) {
+    for (const existing of [{}, { deployed: { ...deployedIn(StoredResources.none), nodes: new Map([node]) } }]) {
       const checked = checkCluster("sol", example(asksCloudflare), existing as Existing);
       assert.doesNotMatch(checked.problems.map(lineOf).join(), /resolve/);
       assert.match(checked.plan?.nameWarnings?.join() ?? "", /cannot resolve auth\.sol/);

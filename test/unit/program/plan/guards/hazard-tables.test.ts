@@ -1,6 +1,7 @@
 import { exampleKey } from "../../../../../src/addons/backup-store.ts";
 import { exampleKeyProblems } from "../../../../../src/features/backups/guards/example-key.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";
 import { hazardDecisions, hazardsOf, splitHazards } from "../../../../../src/program/plan/guards/hazards.ts";
 import { table } from "../../../../support/tables.ts";
@@ -16,9 +17,14 @@ const planWith = ({ config, facts, shared, ...more }) => ({
   shared: { ...base.shared, ...shared },
   ...more,
 });
-const empty = { nodes: new Map() };
-const running = (more = {}) => ({ nodes: new Map([["xcp01", { address: "192.0.2.11" }]]), urns: [], ...more });
-const storing = (...resources: object[]) => running({ resources: () => resources });
+const empty = { nodes: new Map(), resources: StoredResources.none };
+const running = (more = {}) => ({
+  ...empty,
+  nodes: new Map([["xcp01", { address: "192.0.2.11" }]]),
+  urns: [],
+  ...more,
+});
+const storing = (...resources: object[]) => running({ resources: StoredResources.of(resources) });
 
 describe("a harmful setting", () => {
   const withCondition = (condition?: string) => ({
@@ -30,15 +36,18 @@ describe("a harmful setting", () => {
     config: { addons: { "talos-backup": { settings: { publicKey, ...more } } } },
   });
   const [example, ofKey] = [backups(exampleKey), "addons.talos-backup.settings.publicKey"];
-  const stored = (kind: string, name = "talos-backup", spec = {}) => ({ outputs: { kind, metadata: { name }, spec } });
+  const stored = (kind: string, name = "talos-backup", spec = {}) => {
+    const type = `kubernetes:a/v1:${kind}`;
+    const urn = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, type], name);
+    return { urn, type, outputs: { kind, metadata: { name }, spec } };
+  };
   const site = (publicKey: string, endpoint?: string) => ({ shared: { backup: { publicKey, endpoint } } });
   const threads = (count?: number) => ({ shared: { proxmox: { hosts: { [node.vm.host]: { threads: count } } } } });
   const tooFew = threads(node.vm.cores - 1);
-  const vm = (cores: number, nodeName = node.vm.host, more = {}) => ({
-    type: types.vm,
-    name: "xcp01",
+  const vm = (cores: number, nodeName = node.vm.host, { type = types.vm, name = "xcp01" } = {}) => ({
+    urn: urnOf({ project: "orrery", stack: "x" }, [types.talosCluster, type], name),
+    type,
     outputs: { nodeName, cpu: { cores } },
-    ...more,
   });
   const stacking = check({
     nodes: {
@@ -64,8 +73,9 @@ describe("a harmful setting", () => {
   const unsupported = { facts, addons };
   const withClusterApi = (version: string) => {
     const provider = addons.flatMap(({ objects }) => objects).find(({ kind }) => kind === "CoreProvider");
-    const urn = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, "kubernetes:a/v1:CoreProvider"], "x");
-    return storing({ urn, outputs: { ...provider, spec: { ...provider.spec, version } } });
+    const type = "kubernetes:a/v1:CoreProvider";
+    const urn = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, type], "x");
+    return storing({ urn, type, outputs: { ...provider, spec: { ...provider.spec, version } } });
   };
   table(
     "is refused or tolerated:",

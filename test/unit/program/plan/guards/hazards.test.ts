@@ -5,6 +5,8 @@ import talosBackup from "../../../../../src/features/backups/addons/talos-backup
 import type { Deployed } from "../../../../../src/model/facts.ts";
 import { known } from "../../../../../src/model/observation.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
+import { urnOf } from "../../../../../src/model/urn.ts";
 import { isMisnamedMachine, type LiveFacts } from "../../../../../src/operations/guards/live-facts.ts";
 import { checkLiveHazards } from "../../../../../src/program/guards/live-hazards.ts";
 import { hazardsOf } from "../../../../../src/program/plan/guards/hazards.ts";
@@ -12,18 +14,16 @@ import { decisionsProblem } from "../../../../../src/program/plan/guards/open-de
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
 import { obey } from "../../../../support/findings.ts";
+import { stateWithObjects } from "../../../../support/stored-state.ts";
 import { check, deploy } from "../images/site.ts";
 
 type Values = Record<string, unknown>;
 
 function running(changes: Values): Deployed {
   const { addons } = check(changes).plan;
-  const resources = addons.flatMap(({ objects }) =>
-    objects.map((outputs) => ({ urn: "", name: "", type: "", outputs })),
-  );
   return {
     ...deploy(changes),
-    resources: () => resources,
+    resources: stateWithObjects(addons.flatMap(({ objects }) => objects)),
     chartOf: (addon) => addons.find(({ name }) => name === addon),
   };
 }
@@ -43,7 +43,7 @@ describe("harmful settings", () => {
   it("include values with which an add-on does not start, unless the cluster already has them", () => {
     const spegel = (url: string) => ({ acceptRisks: sharing, addons: { spegel: { settings: { registries: [url] } } } });
     const [wrong, right] = [spegel("https://docker.io/v2"), spegel("https://docker.io")];
-    for (const before of [deployedIn({}), running({}), running(right)]) {
+    for (const before of [deployedIn(StoredResources.none), running({}), running(right)]) {
       assert.equal(verdict(wrong, before), "refuses addons.spegel.settings.registries[0]");
     }
     assert.equal(verdict(wrong, running(wrong)), "asks");
@@ -68,13 +68,16 @@ describe("harmful settings", () => {
     const settings = { url: "https://pve01.example.net:8006", storageClasses: [{ name: "fast", storage: "lvm" }] };
     const csi = (tokenId: string) => ({ addons: { "proxmox-csi": { settings: { ...settings, tokenId } } } });
     for (const id of ["csi@pve!c", "csi@pve!1st", "csi@p!csi", "a/b@pve!csi", `${"a".repeat(61)}@pve!csi`]) {
-      assert.equal(verdict(csi(id), deployedIn({})), "refuses addons.proxmox-csi.settings.tokenId");
+      assert.equal(verdict(csi(id), deployedIn(StoredResources.none)), "refuses addons.proxmox-csi.settings.tokenId");
       assert.equal(verdict(csi(id), running(csi(id))), "asks");
     }
-    assert.equal(verdict(csi("c@pve!c1"), deployedIn({})), "");
+    assert.equal(verdict(csi("c@pve!c1"), deployedIn(StoredResources.none)), "");
     const { plan } = check({});
     const config = { ...plan.config, downstream: { proxmox: { tokenId: "capmox@pve!c" } } };
-    assert.equal(hazardsOf({ ...plan, config }, deployedIn({}), [])[0]?.problem.path, "downstream.proxmox.tokenId");
+    assert.equal(
+      hazardsOf({ ...plan, config }, deployedIn(StoredResources.none), [])[0]?.problem.path,
+      "downstream.proxmox.tokenId",
+    );
   });
 
   it("of the stack shared are findings of the doctor", async () => {
@@ -110,13 +113,16 @@ describe("harmful settings", () => {
   it("include an extension twice in a list, and a discovery document as issuer", () => {
     const oidc = { issuerUrl: "https://id.example.net/.well-known/openid-configuration", clientId: "k8s" };
     const changes = { nodes: { extensions: ["siderolabs/crun", "siderolabs/crun"] }, machine: { oidc } };
-    assert.equal(verdict(changes, deployedIn({})), "refuses machine.oidc.issuerUrl,refuses nodes.extensions[1]");
+    assert.equal(
+      verdict(changes, deployedIn(StoredResources.none)),
+      "refuses machine.oidc.issuerUrl,refuses nodes.extensions[1]",
+    );
     assert.equal(verdict(changes, running(changes)), "asks,warns");
   });
 
   it("include the example key, unless the cluster already uses it", () => {
     const [example, own] = [backup(talosBackup.example), backup(ownBackupSettings)];
-    for (const before of [deployedIn({}), running({}), running(own)]) {
+    for (const before of [deployedIn(StoredResources.none), running({}), running(own)]) {
       assert.equal(verdict(example, before), "refuses addons.talos-backup.settings.publicKey");
     }
     assert.equal(verdict(example, running(example)), "asks");
@@ -137,7 +143,7 @@ describe("harmful settings", () => {
     const pool = (count: number) => ({
       workers: { wk: { count, patches: [{ machine: { network: { interfaces } } }] } },
     });
-    for (const before of [deployedIn({}), running({})]) {
+    for (const before of [deployedIn(StoredResources.none), running({})]) {
       assert.equal(
         verdict(pool(2), before),
         "refuses workers.wk.patches[0].machine.network.interfaces[0].deviceSelector",
@@ -148,14 +154,18 @@ describe("harmful settings", () => {
 
   it("include the example key of downstream clusters", () => {
     const downstream = { ...backup(talosBackup.example), clusters: { media: { id: 1 } } };
-    assert.match(verdict({ downstream }, deployedIn({})), /refuses downstream.addons.talos-backup.settings.publicKey/);
+    assert.match(
+      verdict({ downstream }, deployedIn(StoredResources.none)),
+      /refuses downstream.addons.talos-backup.settings.publicKey/,
+    );
   });
 
   it("do not include the cores of a VM that has migrated with them", () => {
     const { plan } = check({});
     const { host, cores } = plan.facts.nodes[0]?.vm ?? assert.fail();
     Object.assign(plan.shared.proxmox.hosts[host] ?? {}, { threads: 1 });
-    const resources = () => [{ urn: "", name: "xcp01", type: types.vm, outputs: { nodeName: "old", cpu: { cores } } }];
+    const urn = urnOf({ project: "orrery", stack: "x" }, [types.talosCluster, types.vm], "xcp01");
+    const resources = StoredResources.of([{ urn, type: types.vm, outputs: { nodeName: "old", cpu: { cores } } }]);
     const isRefused = (now: string) => {
       const nodes = new Map([["xcp01", { live: { host: now } }]]) as Deployed["nodes"];
       return hazardsOf(plan, { ...deploy({}), nodes, resources }, [])[0]?.isNew;
@@ -184,9 +194,12 @@ describe("harmful settings", () => {
 
   it("include a condition with a status, unless the cluster is deployed", () => {
     const rollout = (condition: string) => ({ rollout: { healthChecks: [{ resource: "deployments", condition }] } });
-    assert.equal(verdict(rollout("Available=True"), deployedIn({})), "refuses rollout.healthChecks[0].condition");
+    assert.equal(
+      verdict(rollout("Available=True"), deployedIn(StoredResources.none)),
+      "refuses rollout.healthChecks[0].condition",
+    );
     assert.equal(verdict(rollout("Available=True"), running({})), "asks");
-    assert.equal(verdict(rollout("example.net/Available"), deployedIn({})), "");
+    assert.equal(verdict(rollout("example.net/Available"), deployedIn(StoredResources.none)), "");
   });
 });
 

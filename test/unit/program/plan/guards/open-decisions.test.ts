@@ -32,6 +32,7 @@ import { siteOf } from "../../../../../src/lab/initial-site.ts";
 import { clusterLabel } from "../../../../../src/model/downstream-names.ts";
 import { known } from "../../../../../src/model/observation.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { DeployedStack } from "../../../../../src/operations/guards/deployed-stack.ts";
 import { decisionsProblem } from "../../../../../src/program/plan/guards/open-decisions.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
@@ -89,7 +90,7 @@ describe("open decisions", () => {
   describe("about the pools and the firewall of downstream machines", () => {
     const firewall = { firewall: { enabled: true, managementRanges: ["10.0.10.0/24"] } };
     const stateOf = (objects: object[], outputs = {}) => ({
-      deployed: { ...deployedIn({}), downstreamAccess: deployedAccess(objects, outputs) },
+      deployed: { ...deployedIn(StoredResources.none), downstreamAccess: deployedAccess(objects, outputs) },
     });
 
     function deployment(existing = {}) {
@@ -812,8 +813,10 @@ describe("open decisions", () => {
       const { deployed } = earlier("a", "b");
       define({ a: both, b: both });
       const records = await formerPushes(async () => deployed, plan());
-      const resources = () =>
-        records.map((outputs) => ({ urn: `urn:pulumi:x::orrery::${types.importedLabels}::record`, outputs }));
+      const type = types.importedLabels;
+      const resources = StoredResources.of(
+        records.map((outputs) => ({ urn: `urn:pulumi:x::orrery::${type}::record`, type, outputs })),
+      );
       const existing = { delivered: deliveredIn({ resources }) };
       assert.deepEqual(
         [pushes("a", existing), risks(existing).length],
@@ -828,7 +831,7 @@ describe("open decisions", () => {
       const imported = async (read) => {
         const survey = { nodes: [], silent: [], credentials: await formerRecords(plan(), read) };
         const resources = runningCluster({ project: "orrery", stack: "x" }, plan(), survey, "v1.14");
-        return deployedIn(Object.fromEntries(resources.map((each) => [each.urn, { outputs: {}, ...each }])));
+        return deployedIn(StoredResources.of(resources));
       };
       const secret = (own) => ({
         kind: "Secret",
@@ -906,7 +909,7 @@ describe("open decisions", () => {
       const imported = async (read) => {
         const survey = { nodes: [], silent: [], credentials: await formerRecords(plan(), read) };
         const resources = runningCluster({ project: "orrery", stack: "x" }, plan(), survey, "v1.14");
-        return deployedIn(Object.fromEntries(resources.map((each) => [each.urn, { outputs: {}, ...each }])));
+        return deployedIn(StoredResources.of(resources));
       };
       const afterImport = async (found) => {
         const deployed = await imported({ secrets: none, pushes: none, controlPlanes: async () => found });
@@ -970,7 +973,11 @@ describe("open decisions", () => {
     it("keeps the values in the recovery of a cluster from 1.8, which only has its outputs", () => {
       define({ a: both });
       const recovered = (more) => ({
-        deployed: { ...deployedIn({}), isRebuilt: true, outputs: () => ({ downstream: { clusters: ["a"] }, ...more }) },
+        deployed: {
+          ...deployedIn(StoredResources.none),
+          isRebuilt: true,
+          outputs: () => ({ downstream: { clusters: ["a"] }, ...more }),
+        },
       });
       assert.doesNotMatch(pushes("a", recovered({})).join(), /sha256sum/);
       assert.deepEqual(pushes("a", recovered({ orreryFixes: [] })), pushes("a"));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { guardSettingsOf } from "../../../../../src/config/overrides.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { missingConsent, pendingRisks } from "../../../../../src/program/plan/guards/one-run-risks.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../../../support/defaults-site.ts";
@@ -11,7 +12,7 @@ const storedWith = (...keys: string[]) => guardSettingsOf(testCluster(accepting(
 
 describe("a key of acceptRisks", () => {
   const site = defaultsSite();
-  const running = (more = {}) => ({ deployed: { ...deployedIn({}), isBootstrapped: true, ...more } });
+  const running = (more = {}) => ({ deployed: { ...deployedIn(StoredResources.none), isBootstrapped: true, ...more } });
   const warnings = (cluster: object, existing = {}) => {
     site.cluster("a", cluster);
     return site.plan("a", existing).riskWarnings ?? [];
@@ -49,9 +50,9 @@ describe("a key of acceptRisks", () => {
   });
 
   it("gets a warning after the one run that it was for", () => {
-    const resources = () => [
+    const resources = StoredResources.of([
       { type: types.deletionGuard, urn: "", outputs: { settingsOfGuards: storedWith("move-1") } },
-    ];
+    ]);
     assert.deepEqual(warnings(accepting("move-1", "move-2"), running({ resources })), unneeded("move-1"));
   });
 

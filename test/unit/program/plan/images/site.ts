@@ -4,6 +4,7 @@ import { nodeRecords } from "../../../../../components/talos-cluster/node-record
 import { installerOf, planImage } from "../../../../../components/talos-image/image-plan.ts";
 import { describe } from "../../../../../src/config/index.ts";
 import type { Deployed, DeployedNode } from "../../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../../src/model/stored-resources.ts";
 import { type ClusterPlan, checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { pciMappingsOf } from "../../../../../src/talos/nodes/node-provisions.ts";
 import { externalNetwork, testCluster, testShared } from "../../../../support/site.ts";
@@ -70,6 +71,7 @@ export function deploy(changes: Values, release?: Values, hasRecords = true): De
   const { published } = planImage(facts.release, shared.proxmox);
   return {
     ...{ nodes: new Map(nodes), clusterNames: ["x"], hasSecrets: true, isBootstrapped: true, urns: [] },
+    resources: StoredResources.none,
     release: { ...facts.release, name: "stable", published },
   };
 }

@@ -1,5 +1,4 @@
 import type { ClusterState } from "../../../../../cli/cluster-state/cluster-state.ts";
-import { resourcesOf } from "../../../../../cli/state/format.ts";
 import type { StackFiles } from "../../../../../config/load.ts";
 import { ConfigError } from "../../../../../config/problems.ts";
 import { requireCredential } from "../../../../../model/credentials.ts";
@@ -36,7 +35,7 @@ export async function withNewKeys(
   { request, files }: Session,
 ): Promise<KeysAssessment> {
   const { name } = clusterState.stack;
-  const { step: begun, time } = earlierKeysIn(resourcesOf(clusterState.state)) ?? {};
+  const { step: begun, time } = earlierKeysIn(clusterState.deployed.resources) ?? {};
   const refused = (reason: string): Assessment => ({ step: blocked(reason), warnings: [] });
   const nodes = clusterState.stored?.nodes.map((node) => node.name) ?? [];
   const { step, verdict } = firstStep({ name, assessment, nodes, begun, request, isRehearsal: isRehearsal() });
@@ -87,11 +86,11 @@ async function readDeletion(
   const kubeconfig = requireCredential(await clusterState.kubeconfig(), "kubeconfig");
   const clusters = () =>
     Promise.all(recovering().map(async (each) => (await each.managedClusters?.(clusterState, kubeconfig)) ?? []));
-  const guard = resourcesOf(clusterState.state).find(({ type }) => type === types.deletionGuard);
+  const guard = clusterState.deployed.resources.outputsOf(types.deletionGuard);
   return {
     name: stack.name,
     plan,
-    isProtected: guard?.outputs?.protectedByComponent === true,
+    isProtected: guard?.protectedByComponent === true,
     isLab: Boolean(stack.engine.settings.lab),
     outputs,
     nodes: stored?.nodes ?? [],

@@ -5,6 +5,7 @@ import {
   type DeploymentResource,
   type ExportedState,
   resourcesOf,
+  storedIn,
   without,
   withResources,
 } from "../../../../../cli/state/format.ts";
@@ -34,7 +35,7 @@ export function withoutKeys(state: ExportedState): ExportedState {
   const { passwords, step } = recordIn(state);
   if (step === "building") return state;
   const resources = resourcesOf(state);
-  const { password } = identityIn(machineSecretsIn(resources), "the state");
+  const { password } = identityIn(machineSecretsIn(storedIn(state)), "the state");
   const isKey = ({ type, urn, inputs }: DeploymentResource): boolean =>
     (type === types.secrets && chainOf(urn).at(-2) === types.talosCluster) ||
     type === types.rotation ||
@@ -57,7 +58,7 @@ export function withRenewalFinished(state: ExportedState): ExportedState {
 }
 
 function recordIn(state: ExportedState): EarlierKeys {
-  return revealed(earlierKeysIn(resourcesOf(state)) ?? { passwords: [], time: "" });
+  return revealed(earlierKeysIn(storedIn(state)) ?? { passwords: [], time: "" });
 }
 
 function withRecord(state: ExportedState, record: EarlierKeys): ExportedState {

@@ -7,7 +7,8 @@ import { type ClusterCommand, withStoredCluster } from "../../../../../cli/conte
 import type { EngineStack } from "../../../../../cli/engine/engine.ts";
 import { proxmoxOf } from "../../../../../cli/engine/proxmox.ts";
 import { runRequest } from "../../../../../cli/run/run.ts";
-import { type ExportedState, resourcesOf } from "../../../../../cli/state/format.ts";
+import type { ExportedState } from "../../../../../cli/state/format.ts";
+import { storedIn } from "../../../../../cli/state/format.ts";
 import { breakStaleLocks } from "../../../../../cli/state-repair/locks.ts";
 import { orrery } from "../../../../../config/command-name.ts";
 import { enforceGuard } from "../../../../../model/guards.ts";
@@ -101,7 +102,7 @@ async function requireDeployable(
 ): Promise<void> {
   const state = await withEngine((engine) => engine.readState(stack));
   // An earlier run has checked it, and the program refuses to run since.
-  if (!files.clusters[stack] || earlierKeysIn(resourcesOf(state ?? {}))?.step) return;
+  if (!files.clusters[stack] || earlierKeysIn(storedIn(state ?? {}))?.step) return;
   const outcome = await actions.runRequest(
     { ...request, verb: "preview", stacks: [stack], only: true, parallel: 1 },
     { ...terminal.options, purpose: "rescue" },

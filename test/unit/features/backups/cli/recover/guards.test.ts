@@ -11,6 +11,7 @@ import {
 } from "../../../../../../src/features/backups/operations/restore/delete-machines.ts";
 import { serveHttp } from "../../../../../../src/lab/loopback.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { rehearsalVariable } from "../../../../../../src/operations/snapshots/rehearsal.ts";
 import { planCluster } from "../../../../../../src/program/plan/plan.ts";
 import { ProxmoxApi } from "../../../../../../src/proxmox/api.ts";
@@ -87,7 +88,7 @@ describe("the guards of recover", () => {
     ({
       cluster: { name: "luna", talos: "v1.13.9", nodes: [], talosconfig: async () => "" },
       vms: [{ name: "lunacp01", vmId, host: "a", macAddresses: ["bc:24:11:10:20:11"] }],
-      deployed: { nodes: new Map() },
+      deployed: { nodes: new Map(), resources: StoredResources.none },
       allowDataLoss: [],
       api: async () => new ProxmoxApi({ insecure: false, hosts: { a: { endpoint: host.url } } }, env),
       log() {},

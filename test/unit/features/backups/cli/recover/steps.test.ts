@@ -1,4 +1,5 @@
 import { mock } from "node:test";
+import { storedIn } from "../../../../../../src/cli/state/format.ts";
 import {
   backendVerdict,
   clusterStep,
@@ -12,6 +13,7 @@ import { hostsVerdict, machinesVerdict } from "../../../../../../src/features/ba
 import { fitVerdicts } from "../../../../../../src/features/backups/cli/recover/stack-file-checks.ts";
 import { methodOf } from "../../../../../../src/features/backups/operations/data/methods.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../../src/model/urn.ts";
 import { ProxmoxApi } from "../../../../../../src/proxmox/api.ts";
 import { hostList } from "../../../../../../src/proxmox/stored-groups.ts";
@@ -237,7 +239,8 @@ describe("a recovery", () => {
       const machineSecrets = { cluster: { secret: btoa("secret") }, secrets: { bootstrapToken: "a.b" } };
       const state = { deployment: { resources: [{ ...secrets, outputs: { machineSecrets } }] } };
       const before = { journal: { etcd: "none", ...journal }, items, downstream: [] };
-      const { points, backups } = await withBackups(before, { state, deployed: {} }, store ?? undefined);
+      const deployed = { resources: storedIn(state) };
+      const { points, backups } = await withBackups(before, { state, deployed }, store ?? undefined);
       return [points, backups];
     },
     [
@@ -264,9 +267,12 @@ describe("a recovery", () => {
   const files = { shared: sharedWith(), clusters: { x: clusterWith({}) } };
   const emptyDb = { ...db, startEmpty: true };
   const environment = { ORRERY_BACKUP_ITEMS: JSON.stringify([emptyDb]), ORRERY_CLUSTER_UID: "1" };
-  const record = ({ downstream } = {}) => ({
-    outputs: { environment: { ...environment, ORRERY_DOWNSTREAM: downstream } },
-  });
+  const record = ({ downstream } = {}) =>
+    StoredResources.of([
+      resource([types.platformAddons, types.localCommand], "x-backups", {
+        outputs: { environment: { ...environment, ORRERY_DOWNSTREAM: downstream } },
+      }),
+    ]);
   const withEmpty = { backups: { items: [emptyDb] } };
   const newer = resource([types.stack], "orrery-x", {
     outputs: { release: { talos: "v1.14.1", kubernetes: "1.35.0" } },
@@ -285,7 +291,7 @@ describe("a recovery", () => {
       const clusterState = {
         stack: { name: "x" },
         state: { deployment: { resources } },
-        deployed,
+        deployed: { resources: StoredResources.of(resources), ...deployed },
         stored: stored && { nodes: stored },
       };
       return lines(
@@ -335,14 +341,14 @@ describe("a recovery", () => {
       ],
       [
         "not with an old `startEmpty` for an empty cluster",
-        { isEmpty: true, changes: withEmpty, deployed: { resources: () => [record()] } },
+        { isEmpty: true, changes: withEmpty, deployed: { resources: record() } },
         stale,
       ],
-      ["with it if the objects stay", { changes: withEmpty, deployed: { resources: () => [record()] } }, []],
-      ["without it", { isEmpty: true, deployed: { resources: () => [record()] } }, []],
+      ["with it if the objects stay", { changes: withEmpty, deployed: { resources: record() } }, []],
+      ["without it", { isEmpty: true, deployed: { resources: record() } }, []],
       [
         "with it for another cluster",
-        { isEmpty: true, changes: withEmpty, deployed: { resources: () => [record({ downstream: "media" })] } },
+        { isEmpty: true, changes: withEmpty, deployed: { resources: record({ downstream: "media" }) } },
         [],
       ],
       [
@@ -350,7 +356,7 @@ describe("a recovery", () => {
         {
           isEmpty: true,
           changes: { managed: [{ name: "a" }, { name: "media", ...withEmpty }] },
-          deployed: { resources: () => [record({ downstream: "media" })] },
+          deployed: { resources: record({ downstream: "media" }) },
         },
         stale,
       ],

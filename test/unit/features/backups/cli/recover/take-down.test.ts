@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mock } from "node:test";
 import type { ExportedState } from "../../../../../../src/cli/state/format.ts";
+import { storedIn } from "../../../../../../src/cli/state/format.ts";
 import { takeDown } from "../../../../../../src/features/backups/cli/recover/new-keys/steps.ts";
 import { Backup } from "../../../../../../src/features/backups/operations/backup.ts";
 import { earlierKeysIn } from "../../../../../../src/features/backups/operations/earlier-keys.ts";
@@ -59,7 +60,11 @@ describe("the deletion of a cluster for new keys", () => {
       clusterState: {
         stack,
         stored: { nodes },
-        deployed: { clusterNames: ["x"], nodes: new Map(nodes.map((node) => [node.name, node])) },
+        deployed: {
+          clusterNames: ["x"],
+          nodes: new Map(nodes.map((node) => [node.name, node])),
+          resources: storedIn(state),
+        },
       },
       cluster: { name: "x", nodes },
       log() {},
@@ -85,7 +90,7 @@ describe("the deletion of a cluster for new keys", () => {
     await run("verify");
     assert.deepEqual(steps(), [...preparations, "delete"]);
     assert.deepEqual(calls.get("backups").slice(1), [items, ["shop/cache"]]);
-    assert.equal(earlierKeysIn(state.deployment.resources).step, "deleting");
+    assert.equal(earlierKeysIn(storedIn(state)).step, "deleting");
     assert.deepEqual(
       calls.get("delete")[0].vms.map(({ name, vmId, host }) => ({ name, vmId, host })),
       [

@@ -2,15 +2,17 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { lossBy } from "../../../../../../src/features/backups/operations/data/erased-marks.ts";
+import { isErased, lossBy } from "../../../../../../src/features/backups/operations/data/erased-marks.ts";
 import {
   erasuresIn,
+  forgetErasures,
   markErasures,
   noteErasure,
   recordErasure,
 } from "../../../../../../src/features/backups/operations/data/erasures.ts";
 import { readLostCauses } from "../../../../../../src/features/backups/operations/data/lost-causes.ts";
 import { isLostClaim, readLostClaims } from "../../../../../../src/features/backups/operations/data/lost-claims.ts";
+import { applyMarks, planMarks } from "../../../../../../src/features/backups/operations/data/mark-erased.ts";
 import { markResult } from "../../../../../../src/features/backups/operations/data/volsync/claims.ts";
 import { erasureOf, outlivesVm } from "../../../../../../src/operations/observed/storage/erased-claims.ts";
 
@@ -72,11 +74,50 @@ describe("volumes on replaced disks", () => {
     );
   });
 
+  it("count as erased only with a complete mark that has their own UID", () => {
+    const isMarked = (text?: string) =>
+      isErased({ metadata: { uid: "4f-a1", annotations: { "orrery/data-lost": text } } });
+    const own = ["4f-a1", "4f-a1 possibly", "4f-a1 since 2030-01-01T00:00:00Z"];
+    const others = [undefined, "4f-a2", "not 4f-a1", "4f-a1 restored"];
+    assert.deepEqual([...own, ...others].filter(isMarked), own);
+  });
+
+  it("get a mark if their own volume was lost, and has no copy on another node", async () => {
+    const located = [
+      ["shared", "a", "b"],
+      ["remote", "a"],
+      ["local", "a"],
+    ].map(([name, ...nodes]) => ({
+      claim: { metadata: { name, namespace: "shop", uid: name }, spec: { volumeName: name } },
+      copies: nodes.map((node) => ({ node })),
+    }));
+    const volumes = Object.entries({ remote: "linstor.csi.linbit.com", shared: "topolvm.io", local: "topolvm.io" }).map(
+      ([name, driver]) => ({ metadata: { name }, spec: csi(driver) }),
+    );
+    const erasure = { ...erasureOf(false, ""), node: "a", erasedAt: "2030-01-01T00:00:00.000Z" };
+    const plan = planMarks(erasure, { claims: located.map(({ claim }) => claim), located, volumes, nodes: [] }, true);
+    assert.deepEqual(plan.claims, { local: "certain" });
+    const calls: string[] = [];
+    await applyMarks(plan, async (...args) => {
+      calls.push(args.join(" "));
+      return "";
+    });
+    assert.match(calls[0], /^patch persistentvolumeclaims local --namespace shop /);
+  });
+
   let file: string;
   beforeEach(() => {
     file = erasuresIn(mkdtempSync(join(tmpdir(), "erasures-")));
   });
   afterEach(() => rmSync(join(file, ".."), { recursive: true }));
+
+  it("need no record to forget it", () => assert.doesNotThrow(() => forgetErasures(file)));
+
+  it("are not recorded by an entry without a time", () => {
+    writeFileSync(file, '[{"node":"b"}]');
+    const entry = noteErasure(file, "a", erasureOf(false, ""));
+    assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), [entry]);
+  });
 
   /** Returns a cluster with one PVC on node a. */
   function clusterWith(source: object, mark?: string) {

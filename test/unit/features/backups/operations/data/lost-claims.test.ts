@@ -8,11 +8,11 @@ describe("a PVC with two replicas", () => {
   const claim = { metadata: { name: "db", namespace: "shop", uid: "1" }, spec: { volumeName: "pv" } };
 
   /** Sets up the nodes b and a, each with one replica in such a state. */
-  function clusterWith(states: readonly Replica[]) {
+  function clusterWith(states: readonly Replica[], annotations = {}) {
     const all = states.map((state, index) => ({ state, name: "ba"[index], address: `10.0.0.2${index}` }));
     const present = all.filter(({ state }) => state !== "left");
     const objects = {
-      persistentvolumeclaims: [claim],
+      persistentvolumeclaims: [{ ...claim, metadata: { ...claim.metadata, annotations } }],
       persistentvolumes: [{ metadata: { name: "pv" }, spec: { csi: { driver: "driver.longhorn.io" } } }],
       nodes: present.map(({ name, state }) => ({
         metadata: { name },
@@ -64,5 +64,23 @@ describe("a PVC with two replicas", () => {
   it("is the only one that a restore replaces after their loss", async () => {
     const [cluster, other] = [clusterWith(["gone", "gone"]), { metadata: { ...claim.metadata, uid: "2" } }];
     assert.deepEqual([await isLostClaim(claim, ...cluster), await isLostClaim(other, ...cluster)], [true, false]);
+  });
+
+  describe("and a mark", () => {
+    const marked = { "orrery/data-lost": "1" };
+
+    it("is listed once if its folders are gone", async () => {
+      assert.equal((await readLostClaims(...clusterWith(["gone", "gone"], marked))).lost.length, 1);
+    });
+
+    it("is not lost while its files can be on a disk that is not mounted", async () => {
+      const { lost, unmounted } = await readLostClaims(...clusterWith(["unmounted", "gone"], marked));
+      assert.deepEqual([lost.length, unmounted.length], [0, 1]);
+    });
+
+    it("is lost on both nodes, even if they show its folders", async () => {
+      const [{ nodes }] = (await readLostClaims(...clusterWith(["there", "there"], marked))).lost;
+      assert.deepEqual(nodes.toSorted(), ["a", "b"]);
+    });
   });
 });

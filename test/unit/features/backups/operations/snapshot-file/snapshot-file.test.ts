@@ -14,6 +14,7 @@ import { decrypt, encrypt } from "../../../../../../src/operations/snapshots/sna
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { sha256 } from "../../../../../../src/util/checksums.ts";
 import { encryptLikeOpenssl } from "../../../../../support/openssl-format.ts";
+import { stateOf } from "../../../../../support/stored-state.ts";
 
 describe("files with an etcd snapshot", () => {
   const database = randomBytes(512 * 300);
@@ -95,10 +96,12 @@ describe("files with an etcd snapshot", () => {
     assert.deepEqual(await exposedWarnings(luna, folder), []);
 
     const isInState = (snapshotPassword: string) =>
-      deployedIn({
-        stack: { type: "pulumi:pulumi:Stack", outputs: { snapshotPassword } },
-        cluster: { type: "orrery:index:TalosCluster", outputs: {} },
-      }).hasPublicSnapshots;
+      deployedIn(
+        stateOf({
+          stack: { type: "pulumi:pulumi:Stack", outputs: { snapshotPassword } },
+          cluster: { type: "orrery:index:TalosCluster", outputs: {} },
+        }),
+      ).hasPublicSnapshots;
     assert.deepEqual(await exposedWarnings(luna, folder, isInState("own")), []);
     assert.deepEqual(await exposedWarnings(luna, join(folder, "none"), isInState(oldPassword)), [
       warning("the etcd snapshots from earlier upgrades of luna, if any"),

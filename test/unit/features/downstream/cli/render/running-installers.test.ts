@@ -7,14 +7,18 @@ import { planStaged } from "../../../../../../src/features/gitops/cli/render/ren
 import { changesIn, writePart } from "../../../../../../src/features/gitops/cli/render/write.ts";
 import { objectsIn } from "../../../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { observe } from "../../../../../../src/model/observation.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
+import { stateOf } from "../../../../../support/stored-state.ts";
 import { managementSite } from "../../../../guards/management-site.ts";
 
 describe("an installer that was rendered without a digest", function () {
   this.timeout(60_000);
-  const shared = { ...deployedIn({}), resources: () => [{}] };
+  const shared = deployedIn(stateOf({ stack: { type: "pulumi:pulumi:Stack" } }));
   const statesWith = (hasSecrets) => (work) =>
-    observe(() => work(async (stack) => (stack === "shared" ? shared : { ...deployedIn({}), hasSecrets })));
+    observe(() =>
+      work(async (stack) => (stack === "shared" ? shared : { ...deployedIn(StoredResources.none), hasSecrets })),
+    );
   let [to, installer, pinned, earlier] = ["", "", "", {}];
   const plan = (installers, states) => {
     const files = managementSite({ delivery: "git", talosForm: "release" }, {}, {});
@@ -50,7 +54,11 @@ describe("an installer that was rendered without a digest", function () {
 
   for (const [title, states, reason] of [
     ["if the machines are unknown", statesWith(true), /stays without a digest/],
-    ["with an empty backend", (work) => observe(() => work(async () => deployedIn({}))), /digest.*has no state/],
+    [
+      "with an empty backend",
+      (work) => observe(() => work(async () => deployedIn(StoredResources.none))),
+      /digest.*has no state/,
+    ],
     ["without a state", undefined, /digest.*has no state/],
   ]) {
     it(`leaves the files as they are ${title}`, async () => {

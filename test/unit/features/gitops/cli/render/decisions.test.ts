@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { repositoryObjects } from "../../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { planStaged, renderStack } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { answerDecisions } from "../../../../../support/decisions.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
@@ -67,9 +68,9 @@ describe("the open decisions of render", () => {
     const objects = repositoryObjects(site.plan("a", { downstreamAccess }).downstream);
     const urn = `urn:pulumi:a::orrery::${types.downstreamClusters}$kubernetes:core/v1:Object::a`;
     const deployed = {
-      ...deployedIn({}),
+      ...deployedIn(StoredResources.none),
       downstreamAccess,
-      resources: () => objects.map((outputs) => ({ urn, outputs })),
+      resources: StoredResources.of(objects.map((outputs) => ({ urn, type: "kubernetes:core/v1:Object", outputs }))),
     };
     define("git");
     const states = async (work) => ({ isKnown: true, value: await work(async () => deployed) });

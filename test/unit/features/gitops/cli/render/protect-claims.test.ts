@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { protectClaims } from "../../../../../../src/features/gitops/cli/render/live-guards.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { toolReplies } from "../../../../../support/guards.ts";
 
 describe("claims that cannot be protected before a push", () => {
   const replies = toolReplies();
-  const deployed = { ...deployedIn({}), kubeconfig: () => "kubeconfig" };
+  const deployed = { ...deployedIn(StoredResources.none), kubeconfig: () => "kubeconfig" };
   const release = { name: "shop", namespace: "shop" };
   beforeEach(() => replies.set(/./, new Error("forbidden")));
 

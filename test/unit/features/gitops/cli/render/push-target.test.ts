@@ -13,6 +13,7 @@ import { changesSource } from "../../../../../../src/features/gitops/delivery/gi
 import { checkRepositoryMove } from "../../../../../../src/features/gitops/guards/repository-move.ts";
 import { repositoryPart } from "../../../../../../src/features/gitops/plan/git-repository.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { writeAtomically } from "../../../../../../src/util/write-atomically.ts";
 import { fakeKubectl } from "../../../../../support/kubectl.ts";
 import { table } from "../../../../../support/tables.ts";
@@ -73,7 +74,7 @@ describe("the place of a push", () => {
       ["argocd", { layout: "folders" }, "revision"],
       ["flux", {}, "branch"],
     ] as const) {
-      const resources = () => addonsWith(base, engine).flatMap(({ objects }) => objects.map((inputs) => ({ inputs })));
+      const { resources } = deployedWith(base, engine);
       const changes = [{ takesOver: true }, { url: `${url}2` }, { [key]: "next" }, { path: "next" }];
       const moves = changes.map((change) =>
         changesSource({ addons: addonsWith({ ...base, ...change }, engine) }, { resources }),
@@ -83,7 +84,14 @@ describe("the place of a push", () => {
   });
 
   const deployedWith = (repository: object, engine?: string) => ({
-    resources: () => addonsWith(repository, engine).flatMap(({ objects }) => objects.map((inputs) => ({ inputs }))),
+    resources: StoredResources.of(
+      addonsWith(repository, engine)
+        .flatMap(({ objects }) => objects)
+        .map((inputs) => {
+          const type = `kubernetes:${inputs.apiVersion}:${inputs.kind}`;
+          return { urn: `urn:pulumi:x::orrery::${type}::${inputs.metadata.name}`, type, inputs };
+        }),
+    ),
     kubeconfig: () => "kubeconfig",
   });
 
@@ -250,8 +258,8 @@ describe("the place of a push", () => {
 
       // A successful `up` has recorded the key, and the cluster has moved back since.
       const overrides = Object.keys(accepted).map((key) => ({ setting: `acceptRisks.${key}`, value: "true" }));
-      const record = { type: types.deletionGuard, outputs: { settingsOfGuards: { overrides } } };
-      const deployed = { ...deployedWith({}), resources: () => [...deployedWith({}).resources(), record] };
+      const record = { urn: "guard", type: types.deletionGuard, outputs: { settingsOfGuards: { overrides } } };
+      const deployed = { ...deployedWith({}), resources: StoredResources.of([...deployedWith({}).resources, record]) };
       const plan = { facts, config: { acceptRisks: accepted }, addons: addonsWith({ revision: "next" }) };
       assert.match((await checkRepositoryMove(plan, deployed))[0].text, /`move-\w+-run2: true`/);
     });

@@ -3,6 +3,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { newestDefaults } from "../../../../../../src/config/defaults.ts";
 import { planStaged, renderStack } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
 
@@ -15,7 +16,7 @@ describe("the defaults of rendered files", () => {
     });
   const states = async (work) => ({
     isKnown: true,
-    value: await work(async (stack) => site.deployed.get(stack) ?? deployedIn({})),
+    value: await work(async (stack) => site.deployed.get(stack) ?? deployedIn(StoredResources.none)),
   });
   const newest = () => site.version("a", "istio-base", { kept: { defaults: newestDefaults } });
 

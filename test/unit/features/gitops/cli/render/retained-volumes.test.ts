@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { retainBeforeRender } from "../../../../../../src/features/gitops/cli/render/retained-volumes.ts";
 import { repositoryPart } from "../../../../../../src/features/gitops/plan/git-repository.ts";
 import { observe } from "../../../../../../src/model/observation.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
 import { fakeKubectl } from "../../../../../support/kubectl.ts";
@@ -9,7 +10,8 @@ import { fakeKubectl } from "../../../../../support/kubectl.ts";
 describe("a commit that sets the reclaim policy Retain", () => {
   const site = defaultsSite();
   const kubectl = fakeKubectl();
-  const states = (work) => observe(() => work(async () => ({ ...deployedIn({}), kubeconfig: () => "kubeconfig" })));
+  const states = (work) =>
+    observe(() => work(async () => ({ ...deployedIn(StoredResources.none), kubeconfig: () => "kubeconfig" })));
   const spec = {
     storageClassName: "longhorn",
     persistentVolumeReclaimPolicy: "Delete",

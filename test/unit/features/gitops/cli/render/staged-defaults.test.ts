@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { changesBeforeUp } from "../../../../../../src/features/gitops/cli/render/push-order.ts";
 import { planStaged, renderStack } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { changesIn } from "../../../../../../src/features/gitops/cli/render/write.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
 
@@ -11,7 +12,7 @@ describe("new defaults in the files of a cluster that waits for staging", () => 
   const site = defaultsSite();
   const states = async (work) => ({
     isKnown: true,
-    value: await work(async (stack) => site.deployed.get(stack) ?? deployedIn({})),
+    value: await work(async (stack) => site.deployed.get(stack) ?? deployedIn(StoredResources.none)),
   });
   const unknown = async () => ({ isKnown: false, reason: "no backend" });
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { planStaged } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { changesIn, writePart } from "../../../../../../src/features/gitops/cli/render/write.ts";
 import { observe } from "../../../../../../src/model/observation.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../../support/site.ts";
 import { managementSite } from "../../../../guards/management-site.ts";
@@ -15,7 +16,7 @@ describe("an add-on that runs in production, but has no file yet", () => {
     const sol = testCluster({ after: "luna", addons: { argocd, reloader: { delivery: "argocd" } } });
     const files = { shared: testShared(), clusters: { sol } };
     const outputs = () => ({ addons: [{ name: "reloader", version: "2.2.1" }] });
-    const states = (work) => observe(() => work(async () => ({ ...deployedIn({}), outputs })));
+    const states = (work) => observe(() => work(async () => ({ ...deployedIn(StoredResources.none), outputs })));
     const to = join(import.meta.dirname, "missing");
     const { plan } = await planStaged({ verb: "render", stack: "sol", to, json: false, files }, to, states);
     assert.match(plan.part.files["clusters/sol/apps/platform/reloader.yaml"], /targetRevision: "?2\.2\.1\b/);
@@ -30,7 +31,7 @@ describe("a new release for downstream clusters in Git", function () {
     const files = managementSite({ delivery: "git", talosForm: "release" }, {}, settings);
     const { releases } = files.shared;
     const release = { ...releases.stable, since: "2025-01-01T00:00:00Z", published: { fileIds: {} } };
-    const states = (work) => observe(() => work(async () => ({ ...deployedIn({}), release })));
+    const states = (work) => observe(() => work(async () => ({ ...deployedIn(StoredResources.none), release })));
     const plan = async () =>
       (await planStaged({ verb: "render", stack: "sol", to, json: false, files }, to, states)).plan.part;
     try {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { overridesIn } from "../../../../../../src/config/overrides.ts";
 import { valueAt } from "../../../../../../src/config/schema-tree.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { fixesOutput } from "../../../../../../src/program/fixes/pending-fixes.ts";
 import { decisionsProblem } from "../../../../../../src/program/plan/guards/open-decisions.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
@@ -40,7 +41,7 @@ describe("an account without a group", () => {
 
   it("reads neither Argo CD nor Grafana in a new cluster, and cannot be created by a stranger", () => {
     define();
-    assert.deepEqual([access(), asked(deployedIn({}))], [{ argocd: "", isStrict: true }, ""]);
+    assert.deepEqual([access(), asked(deployedIn(StoredResources.none))], [{ argocd: "", isStrict: true }, ""]);
     assert.deepEqual(chartValue("zitadel", "zitadel", "configmapConfig", "DefaultInstance"), {
       LoginPolicy: { AllowRegister: false },
       Restrictions: { DisallowPublicOrgRegistration: true },

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../../src/config/load.ts";
 import { describeFix } from "../../../../../../src/model/decisions.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { checkCluster } from "../../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { withAnswer } from "../../../../../support/answers.ts";
@@ -10,9 +11,12 @@ import { testCluster, testShared } from "../../../../../support/site.ts";
 import { table } from "../../../../../support/tables.ts";
 
 const shared = { ...testShared(), releases: readStackFiles(fleet).shared.releases, siteId: "ab12" };
-const fresh = { deployed: deployedIn({}) };
+const fresh = { deployed: deployedIn(StoredResources.none) };
 const running = (addons: object) => ({
-  deployed: { ...deployedIn({}), outputs: () => ({ addons: Object.keys(addons).map((name) => ({ name })) }) },
+  deployed: {
+    ...deployedIn(StoredResources.none),
+    outputs: () => ({ addons: Object.keys(addons).map((name) => ({ name })) }),
+  },
 });
 
 function decisionsOf(stack: string, values: Record<string, object>, existing: object = fresh) {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Deployed, DeployedNode } from "../../../../../../src/model/facts.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { addressChangeProblems } from "../../../../../../src/program/plan/guards/network/address-changes.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { externalNetwork } from "../../../../../support/site.ts";
@@ -17,7 +18,7 @@ const noVip = { endpoint: "https://192.168.1.11:6443" };
 
 function problems(value: object, state: Partial<Deployed> = {}): string {
   const { plan = assert.fail() } = planned({ ...base, ...value });
-  const deployed = { ...deployedIn({}), nodes, endpoint: "https://192.168.1.10:6443", ...state };
+  const deployed = { ...deployedIn(StoredResources.none), nodes, endpoint: "https://192.168.1.10:6443", ...state };
   return addressChangeProblems(deployed, plan.config, plan.facts)
     .map(({ path, message }) => `${path}: ${message}`)
     .join("\n");

@@ -5,6 +5,7 @@ import { objectResourceName } from "../../../../../../src/addons/delivery/object
 import type { KubernetesObject } from "../../../../../../src/model/facts.ts";
 import { known } from "../../../../../../src/model/observation.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import type { LiveFacts } from "../../../../../../src/operations/guards/live-facts.ts";
 import { checkLiveHazards } from "../../../../../../src/program/guards/live-hazards.ts";
 import { obey } from "../../../../../support/findings.ts";
@@ -49,7 +50,7 @@ describe("the running network plugin", () => {
         }));
       const deployed = {
         ...deploy(cluster({ net })),
-        resources: () => resources,
+        resources: StoredResources.of(resources),
         cniAddon: definition.provides ? "net" : undefined,
       };
       const problems = (own: object, more = {}) => check({ ...cluster(own), ...more }, {}, deployed).problems.join();
@@ -70,9 +71,9 @@ describe("the running network plugin", () => {
   const stateWith = (outputs: Record<string, unknown>) => ({
     ...deploy(withOwn({})),
     hasOtherCni: true,
-    resources: () => [
-      { name: "a", type: "a:b:C", urn: `urn:pulumi:x::orrery::${types.platformAddons}$a:b:C::a`, outputs },
-    ],
+    resources: StoredResources.of([
+      { type: "a:b:C", urn: `urn:pulumi:x::orrery::${types.platformAddons}$a:b:C::a`, outputs },
+    ]),
   });
 
   it("can stay in a manifest for an engine", () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { balancerEdgeHazards } from "../../../../../../src/program/plan/guards/network/load-balancer-ranges.ts";
+import { stateWithObjects } from "../../../../../support/stored-state.ts";
 
 describe("a load-balancer range at an end of the nodes' subnet", () => {
   const span = "192.168.1.240-192.168.1.255";
@@ -9,7 +10,7 @@ describe("a load-balancer range at an end of the nodes' subnet", () => {
     const outputs = { kind: "CiliumLoadBalancerIPPool", spec: { blocks: [{ start: "192.168.1.240", stop }] } };
     const deployed = {
       nodes: new Map(stop === undefined ? [] : [["a", {}]]),
-      resources: () => (stop ? [{ outputs }] : []),
+      resources: stateWithObjects(stop ? [outputs] : []),
     };
     return balancerEdgeHazards({ addresses } as never, deployed as never).map(({ isNew }) =>
       isNew ? "refuses" : "warns",

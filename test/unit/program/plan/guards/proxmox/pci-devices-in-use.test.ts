@@ -3,6 +3,7 @@ import { planCluster } from "../../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { problemLines } from "../../../../../support/problem-lines.ts";
 import { sharedValue, testCluster, testShared } from "../../../../../support/site.ts";
+import { stateOf } from "../../../../../support/stored-state.ts";
 
 const type = "proxmoxve:index/vmLegacy:VmLegacy";
 const urn = `urn:pulumi:luna::orrery::orrery:index:TalosCluster$${type}::lunawk01`;
@@ -14,9 +15,9 @@ function problems(workers: object, gpu = [card("pve01", 1)]): string[] {
   const outputs = { vmId: 102_021, nodeName: "pve01", hostpcis: [{ mapping: "gpu" }], disks };
   const proxmox = { ...(sharedValue().proxmox as object), pciMappings: { gpu, same: [card("pve01", 1)] } };
   const files = { shared: testShared({ proxmox }), clusters: { luna: testCluster({ id: 102, workers }, "luna") } };
-  return problemLines(() => planCluster("luna", files, { deployed: deployedIn({ [urn]: { type, outputs } }) })).map(
-    (line) => line.replace("Pulumi.luna.yaml: orrery:cluster.", ""),
-  );
+  return problemLines(() =>
+    planCluster("luna", files, { deployed: deployedIn(stateOf({ [urn]: { type, outputs } })) }),
+  ).map((line) => line.replace("Pulumi.luna.yaml: orrery:cluster.", ""));
 }
 
 describe("a PCI device of a deployed node", () => {

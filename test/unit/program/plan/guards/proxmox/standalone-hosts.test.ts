@@ -4,6 +4,7 @@ import { imageLocations } from "../../../../../../components/talos-image/locatio
 import { clusterSchema, describe as describeProblem, readStackFiles } from "../../../../../../src/config/index.ts";
 import { sharedProblems } from "../../../../../../src/config/shared-rules.ts";
 import { proxmoxProblems } from "../../../../../../src/features/downstream/infrastructure/cluster-api.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { credentialProblems } from "../../../../../../src/program/plan/credentials.ts";
 import { checkCluster } from "../../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
@@ -14,7 +15,10 @@ describe("a plan for hosts with different endpoints", () => {
   const problems = (changes, hosts = {}) => {
     const nodes = new Map(Object.entries(hosts).map(([name, host]) => [name, { host }]));
     const x = clusterSchema.parse({ ...clusters.x, ...changes });
-    return text(checkCluster("x", { shared, clusters: { x } }, { deployed: { ...deployedIn({}), nodes } }).problems);
+    return text(
+      checkCluster("x", { shared, clusters: { x } }, { deployed: { ...deployedIn(StoredResources.none), nodes } })
+        .problems,
+    );
   };
 
   it("refuses a migration, and plans none to spread control planes", () => {
@@ -30,7 +34,7 @@ describe("a plan for hosts with different endpoints", () => {
     const check = (existing) => text(checkCluster("x", { shared, clusters }, existing).problems);
 
     it("judges the guest in the planned group, whatever their order is", () => {
-      const deployed = { ...deployedIn({}), hasSecrets: true };
+      const deployed = { ...deployedIn(StoredResources.none), hasSecrets: true };
       for (const order of ["slice", "toReversed"]) {
         const own = { ...guest("xwk01", "pve1"), node: "xwk01" };
         assert.equal(check({ deployed, guests: [own, guest("db", "pve2")][order]() }), "");

@@ -6,6 +6,7 @@ import {
 import { catalogue } from "../../../../../../src/catalogue/index.ts";
 import { downstreamDataProblems } from "../../../../../../src/features/downstream/guards/fixed-settings.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../../src/model/urn.ts";
 import {
   fixedSettingProblems,
@@ -308,7 +309,8 @@ describe("the data of a deployed add-on", () => {
     "is safe",
     ([addons, chart, state]) => {
       const chartOf = chart && (() => ({ delivery: "direct", ...chart }));
-      return described(dataProblems({ urns: [urn("x-other")], chartOf, ...state }, [addons].flat()));
+      const deployed = { urns: [urn("x-other")], resources: StoredResources.none, chartOf, ...state };
+      return described(dataProblems(deployed, [addons].flat()));
     },
     [
       ["in a new add-on", [[openebs, addon("openbao", servers(1)), addon("mine", {})]], []],
@@ -358,6 +360,7 @@ describe("the data of a deployed add-on", () => {
     ],
   );
   const withRecords = (leaves: Record<string, string>) => ({
+    resources: StoredResources.none,
     records: () => ({
       values: {},
       addons: Object.fromEntries(

@@ -6,14 +6,17 @@ import {
   removedRouterProblems,
 } from "../../../../../../src/program/plan/guards/settings/immutable-settings.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
+import { stateOf } from "../../../../../support/stored-state.ts";
 
 const component = "urn:pulumi:sol::orrery::orrery:index:DownstreamClusters";
 const cluster = "kubernetes:cluster.x-k8s.io/v1beta2:Cluster";
 const tenant = "kubernetes:platform.orrery.example.net/v1alpha1:TenantCluster";
-const deployed = deployedIn({
-  [`${component}$${cluster}::sol-cluster-media`]: { type: cluster, outputs: {} },
-  [`${component}$${tenant}::sol-tenantcluster-dev`]: { type: tenant, outputs: {} },
-});
+const deployed = deployedIn(
+  stateOf({
+    [`${component}$${cluster}::sol-cluster-media`]: { type: cluster, outputs: {} },
+    [`${component}$${tenant}::sol-tenantcluster-dev`]: { type: tenant, outputs: {} },
+  }),
+);
 
 describe("downstream clusters that were removed from the stack file", () => {
   const refusal = (name: string) =>
@@ -37,7 +40,9 @@ describe("downstream clusters that were removed from the stack file", () => {
 describe("routers that were removed from the stack file", () => {
   const command = "urn:pulumi:sol::orrery::orrery:index:Network$command:remote:Command";
   const outputs = { type: "command:remote:Command", outputs: {} };
-  const state = deployedIn({ [`${command}::sol-router`]: outputs, [`${command}::sol-downstream-router`]: outputs });
+  const state = deployedIn(
+    stateOf({ [`${command}::sol-router`]: outputs, [`${command}::sol-downstream-router`]: outputs }),
+  );
   const refused = (
     own: string | undefined,
     downstream: string | undefined,

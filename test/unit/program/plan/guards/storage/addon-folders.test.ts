@@ -3,6 +3,7 @@ import { describe as describeProblem } from "../../../../../../src/config/index.
 import { readStackFiles } from "../../../../../../src/config/load.ts";
 import { repositoryObjects } from "../../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { describeFix } from "../../../../../../src/model/decisions.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { checkCluster } from "../../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { withAnswer } from "../../../../../support/answers.ts";
@@ -23,7 +24,7 @@ const openebs = (path?: string) => ({ openebs: { settings: { path } } });
 const cluster = (wk: object, addons: object, pools = {}) => ({ workers: { wk, ...pools }, addons });
 const compute = { compute: { count: 1, firstSuffix: 41 } };
 const isOurs = ({ risk }: { risk: string }) => /system disk/.test(risk);
-const fresh = { deployed: deployedIn({}) };
+const fresh = { deployed: deployedIn(StoredResources.none) };
 
 describe("the folder of an add-on", () => {
   const release = { extensions: [agent, "siderolabs/iscsi-tools", "siderolabs/util-linux-tools"] };

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describeFix } from "../../../../../../src/model/decisions.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { agent, check } from "../../images/site.ts";
 
@@ -25,7 +26,7 @@ function planOf({ pool, values = {}, addons, cluster }: Changes, disks?: object)
     ...cluster,
   };
   const extensions = [agent, "siderolabs/iscsi-tools", "siderolabs/util-linux-tools"];
-  return check(changes, { extensions }, deployedIn({}));
+  return check(changes, { extensions }, deployedIn(StoredResources.none));
 }
 
 function patch(kind: string, name: string, match?: string): Changes {

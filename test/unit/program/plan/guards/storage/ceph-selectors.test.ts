@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { valueAt } from "../../../../../../src/config/schema-tree.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { check } from "../../images/site.ts";
 
@@ -12,7 +13,7 @@ describe("Ceph's disks beside proxmox-csi", () => {
     const ceph = { settings: { disks, blockPools: [{ name: "a", copies: 1 }] }, values };
     const addons = { "rook-ceph": true, "rook-ceph-cluster": ceph, ...(hasCsi && { "proxmox-csi": csi }) };
     const changes = { workers: { wk: { count: 1, dataDisksGiB } }, addons, ...more };
-    const { plan, problems } = check(changes, {}, deployedIn({}));
+    const { plan, problems } = check(changes, {}, deployedIn(StoredResources.none));
     assert.deepEqual(problems, []);
     return (plan.decisions ?? []).map(({ risk }) => /selects (.*), where/.exec(risk)?.[1]).join();
   }
@@ -26,7 +27,11 @@ describe("Ceph's disks beside proxmox-csi", () => {
     function plan(workers: object, more = {}) {
       const ceph = { settings: { blockPools: [{ name: "a", copies: 1 }], ...more } };
       const addons = { "rook-ceph": true, "rook-ceph-cluster": ceph, "proxmox-csi": csi };
-      return check({ controlPlanes: { count: 1, dataDisksGiB: [50] }, workers, addons }, {}, deployedIn({}));
+      return check(
+        { controlPlanes: { count: 1, dataDisksGiB: [50] }, workers, addons },
+        {},
+        deployedIn(StoredResources.none),
+      );
     }
     const disk = (slot: number) => ({ name: `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi${slot}` });
     const workers = { wk: { count: 1, dataDisksGiB: [100, "none", 100] }, web: { count: 1, firstSuffix: 60 } };
@@ -50,7 +55,7 @@ describe("Ceph's disks beside proxmox-csi", () => {
     it("must be listed on bare metal, where `dataDisksGiB` has no effect", () => {
       const metal = [{ role: "worker", suffix: 21, maintenanceAddress: "192.0.2.21", installDisk: { type: "nvme" } }];
       const addons = { "rook-ceph": true, "rook-ceph-cluster": true };
-      const problems = check({ workers: {}, metal, addons }, {}, deployedIn({})).problems.join();
+      const problems = check({ workers: {}, metal, addons }, {}, deployedIn(StoredResources.none)).problems.join();
       assert.match(problems, /disks: is required on bare metal/);
       assert.doesNotMatch(problems, /dataDisksGiB/);
     });

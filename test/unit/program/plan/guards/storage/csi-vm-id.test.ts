@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readGuests } from "../../../../../../src/cli/doctor/vm-ids.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { clusterWarnings } from "../../../../../../src/program/cluster/warnings.ts";
 import { volumeOwnerDecisions } from "../../../../../../src/program/plan/guards/storage/csi-vm-id.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
@@ -12,7 +13,7 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
 
   const guests = [{ kind: "VM", vmId: 9999, name: "template", host: "pve" }];
 
-  function verdict(changes: Record<string, unknown>, deployed = deployedIn({})): string {
+  function verdict(changes: Record<string, unknown>, deployed = deployedIn(StoredResources.none)): string {
     const { problems, plan } = check(changes, {}, deployed);
     const found = { published: plan.shared, guests, deployed, unfinished: [], heldBecause: "held" };
     const warnings = clusterWarnings("x", plan, found as never);
@@ -35,14 +36,14 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
 
   it("needs none for the VM that reserves it", () => {
     const placeholder = { ...guests[0], name: "proxmox-csi-volumes" };
-    assert.deepEqual(volumeOwnerDecisions(check(csi).plan, deployedIn({}), [placeholder]), []);
+    assert.deepEqual(volumeOwnerDecisions(check(csi).plan, deployedIn(StoredResources.none), [placeholder]), []);
   });
 
   it("needs none while the host of that VM is down, which then reports no name", async () => {
     const { plan } = check(csi);
     const decisionsWith = async (type: string) => {
       const listed = await readGuests({ plans: {} }, async () => [{ type, vmid: 9999, node: "pve" }]);
-      return volumeOwnerDecisions(plan, deployedIn({}), listed).length;
+      return volumeOwnerDecisions(plan, deployedIn(StoredResources.none), listed).length;
     };
     assert.deepEqual([await decisionsWith("qemu"), await decisionsWith("lxc")], [0, 1]);
   });

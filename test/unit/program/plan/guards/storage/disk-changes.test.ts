@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { removedFrom } from "../../../../../../src/program/plan/guards/storage/removed-disks.ts";
 import { planCluster } from "../../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
@@ -13,11 +14,12 @@ const disk = (name: string, size: number) => ({ interface: name, size, datastore
 function stateWith(sizes: number[], edit = (all: ReturnType<typeof disk>[]) => all): ReturnType<typeof deployedIn> {
   const disks = edit([64, ...sizes].map((size, index) => disk(`scsi${index}`, size)));
   return deployedIn(
-    Object.fromEntries(
-      ["lunawk01", "lunawk02"].map((name, index) => [
-        `${component}$${type}::${name}`,
-        { type, outputs: { vmId: 102_021 + index, disks } },
-      ]),
+    StoredResources.of(
+      ["lunawk01", "lunawk02"].map((name, index) => ({
+        urn: `${component}$${type}::${name}`,
+        type,
+        outputs: { vmId: 102_021 + index, disks },
+      })),
     ),
   );
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { newestDefaults } from "../../../../../../src/config/defaults.ts";
 import { overridesIn } from "../../../../../../src/config/overrides.ts";
+import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { decisionsProblem } from "../../../../../../src/program/plan/guards/open-decisions.ts";
 import { renderedLeakDecisions } from "../../../../../../src/program/plan/guards/upgrades/known-leaks.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
@@ -12,7 +13,10 @@ describe("a version with a known leak", () => {
   const storage = { openebs: { settings: { defaultClass: true } } };
   const addons = { ...storage, seaweedfs: true };
   const asked = (more = {}) =>
-    decisionsProblem("a", site.plan("a", { deployed: site.deployed.get("a") ?? deployedIn({}), ...more }));
+    decisionsProblem(
+      "a",
+      site.plan("a", { deployed: site.deployed.get("a") ?? deployedIn(StoredResources.none), ...more }),
+    );
   beforeEach(() => {
     site.release({ defaults: "v1.4" });
     site.cluster("a", { addons });
