@@ -2,10 +2,12 @@
  * The only way to send requests to a cluster. Its credentials are only on disk while `kubectl` or `talosctl` runs, so
  * there is nothing to close, and no request can outlive them.
  */
-import { MissingCredential, missingCredential, noContexts } from "../../model/credentials.ts";
+import { MissingCredential, noContexts } from "../../model/credentials.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
+import { errorBehind, observe } from "../../model/observation.ts";
 import { withPrivateFile } from "../../util/private-folder.ts";
 import { requireTools } from "../../util/required-tools.ts";
+import { stopSignal } from "../../util/run-tool.ts";
 import { ApiEndpoints } from "./api-endpoints.ts";
 import type { RunningCluster } from "./cluster-description.ts";
 import { controlPlanesOf, queryControlPlanes } from "./cluster-nodes.ts";
@@ -25,7 +27,7 @@ export interface Tools extends KubernetesAccess, Pick<LiveCluster, "kubeconfig" 
   talosctl: Talosctl;
 }
 
-export interface AccessOptions {
+interface AccessOptions {
   /** Time for all requests together, from now on. @default no limit */
   seconds?: number;
   /** Time for each request to Kubernetes. @default that of {@link runKubectl} */
@@ -50,16 +52,15 @@ export class LiveCluster implements KubernetesAccess {
   readonly kubectl: Kubectl;
   readonly kubernetes: KubernetesNodes;
   private readonly options: AccessOptions;
-  private readonly signal?: AbortSignal;
   private readonly endpoints: ApiEndpoints;
-  private issued?: Promise<KubeconfigText>;
-  private file?: KubeconfigPath;
+  #issued?: KubeconfigText;
+  /** Requests for the kubeconfig, by the signal that stops them: work that gives up must not fail other work. */
+  readonly #pending = new Map<AbortSignal | undefined, Promise<KubeconfigText>>();
 
   constructor(cluster: RunningCluster, options: AccessOptions = {}) {
     this.cluster = cluster;
     this.talos = cluster.talos;
-    this.options = options;
-    this.signal = limited(options.signal, options.seconds);
+    this.options = started(options);
     this.endpoints = new ApiEndpoints(controlPlanesOf(cluster.nodes));
     this.kubectl = (...args) => this.send(args);
     this.kubernetes = new KubernetesNodes(this.kubectl);
@@ -69,17 +70,15 @@ export class LiveCluster implements KubernetesAccess {
    * Reaches only the endpoint in a kubeconfig. That suits work next to Pulumi's Kubernetes provider, which needs this
    * endpoint anyway, and checks that must notice when it is down.
    */
-  static at(kubeconfig: KubeconfigText, options?: AccessOptions): KubernetesAccess {
-    const live = new LiveCluster(unknownCluster, options);
-    live.issued = Promise.resolve(kubeconfig);
-    return live;
+  static at(kubeconfig: KubeconfigText, options: AccessOptions = {}): KubernetesAccess {
+    const limits = started(options);
+    return accessWith((...args) => withPrivateFile("kubeconfig", kubeconfig, (file) => request(file, args, limits)));
   }
 
   /** Like {@link at}, with a kubeconfig that is already in a file. */
-  static atFile(kubeconfig: KubeconfigPath, options?: AccessOptions): KubernetesAccess {
-    const live = new LiveCluster(unknownCluster, options);
-    live.file = kubeconfig;
-    return live;
+  static atFile(kubeconfig: KubeconfigPath, options: AccessOptions = {}): KubernetesAccess {
+    const limits = started(options);
+    return accessWith((...args) => request(kubeconfig, args, limits));
   }
 
   /**
@@ -88,8 +87,14 @@ export class LiveCluster implements KubernetesAccess {
    */
   async connect(): Promise<Tools> {
     requireTools(this.talos);
-    const { cluster, kubectl, kubernetes, kubeconfig, orStored } = this;
-    return { cluster, kubectl, kubernetes, kubeconfig, orStored, talosctl: await this.talosctl() };
+    return {
+      cluster: this.cluster,
+      talosctl: await this.talosctl(),
+      kubectl: this.kubectl,
+      kubernetes: this.kubernetes,
+      kubeconfig: () => this.kubeconfig(),
+      orStored: () => this.orStored(),
+    };
   }
 
   /** Returns only the Talos API, for commands that work without kubectl. A missing talosctl fails each request. */
@@ -97,54 +102,59 @@ export class LiveCluster implements KubernetesAccess {
     const { talos, talosconfig, nodes, offline = [], answers } = this.cluster;
     const names = [...nodes, ...offline].map(({ name }) => name);
     try {
-      return new Talosctl(talos, await talosconfig(), this.signal, names, answers);
+      return new Talosctl(talos, await talosconfig(), this.options.signal, names, answers);
     } catch (error) {
       if (!(error instanceof MissingCredential)) throw error;
-      return new MaintenanceTalosctl(talos, noContexts, this.signal);
+      return new MaintenanceTalosctl(talos, noContexts, this.options.signal);
     }
   }
 
-  /** Returns the kubeconfig of {@link kubectl}. It is requested once, so it outlasts an outage of the Talos API. */
-  readonly kubeconfig = (): Promise<KubeconfigText> => {
-    this.issued ??= this.requestKubeconfig().catch((error: unknown) => {
-      this.issued = undefined;
-      throw error;
-    });
-    return this.issued;
-  };
+  /** Returns the kubeconfig of {@link kubectl}. It is kept once a node has issued it, and outlasts a Talos outage. */
+  async kubeconfig(): Promise<KubeconfigText> {
+    this.#issued ??= await this.#pending.getOrInsertComputed(stopSignal(), (signal) =>
+      this.requestKubeconfig().finally(() => this.#pending.delete(signal)),
+    );
+    return this.#issued;
+  }
 
   /**
-   * Returns access that uses the stored kubeconfig if no control plane node issues one, because Kubernetes can answer
-   * while the Talos API is down.
+   * Returns access that uses the stored kubeconfig while no control plane node issues one, because Kubernetes can
+   * answer while the Talos API is down. Each request asks Talos again, because the stored one can be outdated.
    */
-  readonly orStored = (): KubernetesAccess => {
-    const live = new LiveCluster(this.cluster, { ...this.options, signal: this.signal });
-    live.requestKubeconfig = () =>
-      this.kubeconfig().catch(
-        async (error: unknown) => (await this.cluster.storedKubeconfig?.()) || Promise.reject(error),
-      );
-    return live;
-  };
+  orStored(): KubernetesAccess {
+    return accessWith(async (...args) => {
+      const issued = await observe(() => this.kubeconfig());
+      if (issued.isKnown) return this.kubectl(...args);
+      const stored = await this.cluster.storedKubeconfig?.();
+      if (!stored) throw errorBehind(issued);
+      return LiveCluster.at(stored, this.options).kubectl(...args);
+    });
+  }
 
-  private requestKubeconfig = async (): Promise<KubeconfigText> => {
+  private async requestKubeconfig(): Promise<KubeconfigText> {
     const { talosctl } = await this.connect();
     return queryControlPlanes(controlPlanesOf(this.cluster.nodes), (node) => talosctl.kubeconfig(node));
-  };
+  }
 
   private async send(args: string[]): Promise<string> {
-    const { requestSeconds, onWarnings } = this.options;
-    const run = (file: KubeconfigPath) =>
-      this.endpoints.ask(args, (all) => runKubectl(file, all, limited(this.signal, requestSeconds), onWarnings));
-    return this.file === undefined ? withPrivateFile("kubeconfig", await this.kubeconfig(), run) : run(this.file);
+    return withPrivateFile("kubeconfig", await this.kubeconfig(), (file) =>
+      this.endpoints.ask(args, (all) => request(file, all, this.options)),
+    );
   }
 }
 
-const unknownCluster: RunningCluster = {
-  name: "",
-  talos: "",
-  nodes: [],
-  talosconfig: async () => missingCredential("talosconfig"),
-};
+function accessWith(kubectl: Kubectl): KubernetesAccess {
+  return { kubectl, kubernetes: new KubernetesNodes(kubectl) };
+}
+
+function request(file: KubeconfigPath, args: string[], options: AccessOptions): Promise<string> {
+  return runKubectl(file, args, limited(options.signal, options.requestSeconds), options.onWarnings);
+}
+
+/** Starts the time for all requests. */
+function started({ seconds, ...options }: AccessOptions): AccessOptions {
+  return { ...options, signal: limited(options.signal, seconds) };
+}
 
 /** Returns a signal that also aborts after a time. */
 function limited(signal: AbortSignal | undefined, seconds: number | undefined): AbortSignal | undefined {

@@ -115,7 +115,7 @@ const snapshotSeconds = 1800;
 export class Talosctl {
   private readonly talos: string;
   private readonly program: string;
-  private readonly talosconfig: string;
+  readonly #talosconfig: string;
   private readonly signal?: AbortSignal;
   private readonly nodeNames: readonly string[];
   private readonly answers?: SharedAnswers;
@@ -135,7 +135,7 @@ export class Talosctl {
   ) {
     this.talos = talos;
     this.program = talosctlProgram(talos);
-    this.talosconfig = talosconfig;
+    this.#talosconfig = talosconfig;
     this.signal = signal;
     this.nodeNames = nodeNames;
     this.answers = answers;
@@ -516,7 +516,7 @@ export class Talosctl {
     const what = `talosctl ${commandOf(args)} on ${node.name} (${node.address})`;
     const settings = { signal: this.signal, what, server: node.name, ...options };
     const attempt = () =>
-      withPrivateFile("talosconfig", this.talosconfig, (file) =>
+      withPrivateFile("talosconfig", this.#talosconfig, (file) =>
         run(this.program, ["--talosconfig", file, ...target, ...args], settings),
       );
     const answer = await attempt().catch((error: unknown) => {

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { observe } from "../../model/observation.ts";
 import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
 import { sha256 } from "../../util/checksums.ts";
 import { LiveCluster } from "../clients/live-cluster.ts";
@@ -27,7 +28,9 @@ export type ManualChange = { node: string } & (
  */
 export async function manualChanges(nodes: AppliedNode[], talos: string, talosconfig: string): Promise<ManualChange[]> {
   const live = new LiveCluster({ name: "", talos, nodes: [], talosconfig: () => readFile(talosconfig, "utf8") });
-  const answers = await observeRunning(nodes, await live.talosctl());
+  const talosctl = await observe(() => live.talosctl());
+  if (!talosctl.isKnown) return nodes.map(({ name }) => ({ node: name, kind: "unreadable", text: talosctl.reason }));
+  const answers = await observeRunning(nodes, talosctl.value);
   return nodes.flatMap(({ name: node, configuration, hash, system }): ManualChange[] => {
     const answer = answers.get(node);
     if (!answer?.isKnown) return [{ node, kind: "unreadable", text: String(answer?.reason) }];

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import type { RunningCluster } from "../../../../src/operations/clients/cluster-description.ts";
 import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
 import { isKubectlFailure } from "../../../../src/operations/clients/kubectl.ts";
 import { LiveCluster } from "../../../../src/operations/clients/live-cluster.ts";
+import { stoppedBy } from "../../../../src/util/run-tool.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 
 describe("a live cluster", () => {
@@ -96,10 +98,32 @@ describe("a live cluster", () => {
       assert.equal(await live.orStored().kubectl("version"), "issued");
     });
 
+    it("returns to an issued kubeconfig when Talos is back", async () => {
+      const { kubectl } = new LiveCluster(cluster).orStored();
+      assert.equal(await kubectl("version"), "stored");
+      fake.answer(second.address, "kubeconfig -", "issued");
+      assert.equal(await kubectl("version"), "issued");
+    });
+
     it("keeps the error of Talos if none is stored", async () => {
       await assert.rejects(ask({ storedKubeconfig: undefined }), talosError);
       await assert.rejects(ask({ storedKubeconfig: async () => undefined }), talosError);
     });
+  });
+
+  it("shares a pending request for the kubeconfig, but not with work that can be stopped separately", async () => {
+    fake.answer(first.address, "kubeconfig -", "issued");
+    const live = new LiveCluster(cluster);
+    const { signal } = new AbortController();
+    await Promise.all([live.kubeconfig(), live.kubeconfig(), stoppedBy(signal, () => live.kubeconfig())]);
+    assert.equal(fake.calls(/kubeconfig -/).length, 2);
+  });
+
+  it("shows no credentials when it is printed", async () => {
+    fake.answer(first.address, "kubeconfig -", "kubeconfig-canary");
+    const live = new LiveCluster({ ...cluster, talosconfig: async () => "talosconfig-canary" });
+    await live.kubeconfig();
+    assert.doesNotMatch(inspect([live, await live.connect()], { depth: 9 }), /canary/);
   });
 
   it("only asks the endpoint in a given kubeconfig", async () => {
