@@ -1,5 +1,14 @@
 import assert from "node:assert/strict";
-import { conclude, enforceFindings, finding, refusals, textsOf, warnings } from "../../../src/model/findings.ts";
+import {
+  conclude,
+  concludeOne,
+  enforceFindings,
+  finding,
+  refusals,
+  textsOf,
+  warnings,
+} from "../../../src/model/findings.ts";
+import { decisions } from "../../../src/model/guards.ts";
 
 describe("the conclusion from findings", () => {
   const [no, doubt, note] = [finding.refusal("no"), finding.unknown("doubt"), finding.warning("note")];
@@ -57,5 +66,34 @@ describe("the conclusion from findings", () => {
     assert.throws(() => enforceFindings("former-endpoints", [doubt], RangeError), new RangeError("doubt"));
     assert.deepEqual(enforceFindings("former-endpoints", [note]), []);
     assert.deepEqual(enforceFindings("endpoints", [doubt]), [{ guard: "endpoints", kind: "unknown", text: "doubt" }]);
+  });
+
+  it("is that of `up` for a single verdict, unless the caller asks for a preview", () => {
+    assert.deepEqual(concludeOne("used-objects", [note, no]), { guard: "used-objects", kind: "refused", text: "no" });
+    assert.equal(concludeOne("used-objects", [note]).kind, "allowed");
+    assert.equal(concludeOne("used-objects", [doubt]).kind, "refused");
+    assert.equal(concludeOne("used-objects", [doubt], true).kind, "unknown");
+  });
+
+  it("is enforced as in `up`, where a guard that needs an answer stops without one", () => {
+    assert.throws(() => enforceFindings("used-objects", [doubt]), new Error("doubt"));
+  });
+
+  it("keeps the cause of a provisional refusal", () => {
+    const waiting = finding.refusal("a", { isProvisional: true });
+    assert.deepEqual(conclude("offline-nodes", [note, waiting], true)[0].causes, [waiting]);
+  });
+
+  it("is published once, also if it allows the change", () => {
+    const published: string[] = [];
+    const listener = ({ guard, verdict }) => void published.push(`${guard} ${verdict.kind}`);
+    decisions.subscribe(listener);
+    try {
+      conclude("disks", [note], false);
+      conclude("hosts", [no], false);
+    } finally {
+      decisions.unsubscribe(listener);
+    }
+    assert.deepEqual(published, ["disks allowed", "hosts refused"]);
   });
 });

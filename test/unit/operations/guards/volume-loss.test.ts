@@ -27,6 +27,16 @@ describe("the disk of a local volume", () => {
     });
   }
 
+  for (const [diskMatch, disk] of [
+    ["! system_disk", "data"],
+    ["!disk.rotational&&system_disk", "system"],
+  ]) {
+    it(`is ${disk} for a user volume that selects ${diskMatch}`, () => {
+      const node = { vm: { disks: [{}, {}] }, settings: { userVolumes: [{ name: "data", diskMatch }] } } as never;
+      assert.equal(diskOf({ path: "/var/mnt/data/pvc-1" }, node), disk);
+    });
+  }
+
   it("is that of the innermost mount", () => {
     const mounts = { "/var/mnt/data/cache": "system", "/var/mnt/data": "data" };
     assert.equal(diskOf({ path: "/var/mnt/data/cache/pvc-1" }, { settings: {}, mounts }), "system");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { erasureOn } from "../../../../src/operations/observed/storage/erased-claims.ts";
+import { erasureOf, erasureOn, outlivesVm } from "../../../../src/operations/observed/storage/erased-claims.ts";
 
 describe("the disks of a machine that is installed again", () => {
   const disk = (contents, more = {}) => ({ transport: "sata", contents, ...more });
@@ -15,4 +15,13 @@ describe("the disks of a machine that is installed again", () => {
   ] as const) {
     it(`are judged with ${name}`, () => assert.equal(erasureOn(disks, "")?.keepsDisks, keepsDisks));
   }
+
+  it("hold its user volumes, but not its external ones", () => {
+    const configuration = "kind: UserVolumeConfig\nname: data\n---\nkind: ExternalVolumeConfig\nname: nas\n";
+    assert.deepEqual(erasureOf(false, configuration).shares, ["/var/mnt/nas"]);
+  });
+
+  it("can outlive a VM if any of its devices is from the host", () => {
+    assert.deepEqual([outlivesVm({}), outlivesVm({}, ["serial device=socket", "usb host=1"])], [false, true]);
+  });
 });
