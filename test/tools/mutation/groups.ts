@@ -131,6 +131,7 @@ export const groups: Group[] = [
     guards: ["router-lines", "router-script"],
     sources: ["src/features/router/resources/router-record.ts", "src/features/router/guards/router-lines.ts"],
     tests: [
+      "test/unit/features/router/guards/router-lines.test.ts",
       "test/unit/features/router/resources/router-record.test.ts",
       "test/lab/parts/vyos/guards.test.ts",
       "test/lab/parts/vyos/own-lines.test.ts",

@@ -96,54 +96,57 @@ async function removalFindings(
   removed: readonly StoredRouter[],
   allowDataLoss: readonly string[],
 ): Promise<Finding[]> {
-  const { urn, connection, plan, script } = stored;
-  const { host } = connection;
+  const { connection, plan, script } = stored;
   const answer = await ask(connection, "check-remove", () => (plan.deletesPaths ? deletionProbe(stored) : script));
-  const removal = `an earlier Orrery version has stored the script that removes the cluster from the router ${host}`;
-  if (!plan.deletesPaths) {
-    if (answer.code !== 0) return [];
-    const notes = notesIn(host, answer);
-    const lines = isOutdated(stored) ? await wronglyDeleted(stored, removed) : [];
-    if (lines.length === 0) return notes;
-    const list = lines.map((line) => `  ${line}\n`).join("");
-    return [
-      ...notes,
-      finding.refusal(
-        `${removal}, and it would delete lines that your own settings need:\n${list}to keep them, ${updateScriptHint}`,
-      ),
-    ];
-  }
-  if (answer.code === 0) {
-    const lines = foreignLines(stored, answer.stdout).map((line) => `  ${line}\n`);
-    if (lines.length === 0) return [];
-    return refusals(
-      `${removal}, and it would also delete these lines:\n${lines.join("")}to keep them, ${updateScriptHint}`,
-    );
-  }
-  const setting = nameOf(urn).endsWith("-downstream-router") ? "downstream.network.router" : "network.router";
+  // A current script checks again when it runs, but an older one would delete the lines.
+  if (answer.code !== 0) return plan.deletesPaths || isOutdated(stored) ? unchecked(stored, answer, allowDataLoss) : [];
+  const refusal = (what: string, lines: string[]): Finding[] =>
+    lines.length === 0
+      ? []
+      : refusals(
+          `${removalOf(stored)}, and it would ${what}:\n${lines.map((line) => `  ${line}\n`).join("")}to keep them, ${updateScriptHint}`,
+        );
+  if (plan.deletesPaths) return refusal("also delete these lines", foreignLines(stored, answer.stdout));
+  const lines = isOutdated(stored) ? await wronglyDeleted(stored, removed) : [];
+  return [
+    ...notesIn(connection.host, answer),
+    ...(Array.isArray(lines)
+      ? refusal("delete lines that your own settings need", lines)
+      : unchecked(stored, lines, allowDataLoss)),
+  ];
+}
+
+function removalOf({ connection }: StoredRouter): string {
+  return `an earlier Orrery version has stored the script that removes the cluster from the router ${connection.host}`;
+}
+
+/** Reports a failed check of an older script, unless the stack file gives up on a router that does not answer. */
+function unchecked(stored: StoredRouter, answer: ToolResult, allowDataLoss: readonly string[]): Finding[] {
+  const setting = nameOf(stored.urn).endsWith("-downstream-router") ? "downstream.network.router" : "network.router";
   if (isUnreachable(answer) && allowDataLoss.includes(setting)) return [];
   const hint = isUnreachable(answer)
     ? "retry when it responds, or see docs/router.md#a-router-that-no-longer-exists"
     : updateScriptHint;
   return [
     finding.unknown(
-      `${removal}, and Orrery cannot check whether it would delete other lines: ${reasonIn(answer)}; ${hint}`,
+      `${removalOf(stored)}, and Orrery cannot check whether it would delete other lines: ${reasonIn(answer)}; ${hint}`,
     ),
   ];
 }
 
-/** Returns the lines that the current script would keep, and that the stored one deletes. */
-async function wronglyDeleted(stored: StoredRouter, removed: readonly StoredRouter[]): Promise<string[]> {
+/** Returns the lines that the current script would keep and the stored one deletes, or the answer of a failed check. */
+async function wronglyDeleted(stored: StoredRouter, removed: readonly StoredRouter[]): Promise<string[] | ToolResult> {
   const { connection, plan, script } = stored;
   // A cluster and its downstream clusters each have a DHCP network, and either can be the last one.
   const others = removed.filter((each) => each !== stored && each.connection.host === connection.host);
-  const keptBy = async (text: string): Promise<string[] | undefined> => {
-    const { code, stdout } = await ask(connection, "check-remove", () => withLinesOf(others, text));
-    return code === 0 ? (stdout.match(/(?<=^stays, because .*? depend on it: ).*/gm) ?? []) : undefined;
+  const keptBy = async (text: string): Promise<string[] | ToolResult> => {
+    const answer = await ask(connection, "check-remove", () => withLinesOf(others, text));
+    return answer.code === 0 ? (answer.stdout.match(/(?<=^stays, because .*? depend on it: ).*/gm) ?? []) : answer;
   };
-  const needed = (await keptBy(routerScript(plan))) ?? [];
-  const kept = (needed.length > 0 && (await keptBy(script))) || needed;
-  return needed.filter((line) => !kept.includes(line));
+  const needed = await keptBy(routerScript(plan));
+  if (!Array.isArray(needed) || needed.length === 0) return needed;
+  const kept = await keptBy(script);
+  return Array.isArray(kept) ? needed.filter((line) => !kept.includes(line)) : kept;
 }
 
 function plannedSteps({ facts, config, shared, downstream }: ClusterPlan): RouterStep[] {
