@@ -34,13 +34,13 @@ const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpc
 
 /**
  * Returns the running VMs with pending changes. Skips VMs that cannot be read, and VMs of hosts in maintenance.
- * @param onUnknown receives each node whose VM cannot be read
+ * @param onUnknown receives each node whose VM cannot be read, with the error unless only the VM's identity is unknown
  */
 export async function findPendingVms(
   vms: VmControl,
   nodes: readonly PlannedNode[],
   deployed: Deployed | undefined,
-  onUnknown?: (node: string, reason: string) => void,
+  onUnknown?: (node: string, reason: string, cause?: unknown) => void,
 ): Promise<PendingVm[]> {
   const found = (await ownVmsOf(vms.api, nodes, deployed, onUnknown)).map(async ({ node: { name, vm }, guest }) => {
     const seen = await observe(async (): Promise<PendingVm[]> => {
@@ -53,7 +53,7 @@ export async function findPendingVms(
       const isRestarted = hasAgent && !vm?.isImported && !danger && keys.some((key) => ownKeys.test(key));
       return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted, ...(danger && { danger }) }];
     });
-    if (!seen.isKnown) onUnknown?.(name, seen.reason);
+    if (!seen.isKnown) onUnknown?.(name, seen.reason, seen.cause);
     return seen.isKnown ? seen.value : [];
   });
   return (await Promise.all(found)).flat();

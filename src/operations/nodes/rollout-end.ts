@@ -217,7 +217,7 @@ export class RolloutEnd {
     const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed.nodes.get(name)?.live);
     const pending = await findPendingVms(vms, existing, deployed, (node, reason) => {
       // An offline host has its own warning.
-      if (this.args.isPreview && !deployed.nodes.get(node)?.live?.isOffline)
+      if (!deployed.nodes.get(node)?.live?.isOffline)
         options.log(`cannot check whether \`up\` must restart the VM of ${node} for pending changes: ${reason}`);
     });
     for (const vm of pending) {

@@ -16,7 +16,7 @@ export async function ownVmsOf<Node extends PlannedNode>(
   api: Client,
   nodes: readonly Node[],
   deployed: Deployed | undefined,
-  onUnknown?: (node: string, reason: string) => void,
+  onUnknown?: (node: string, reason: string, cause?: unknown) => void,
 ): Promise<{ node: Node; guest: ListedGuest }[]> {
   // `isNew` skips the search for a missing VM under other IDs, which no caller needs.
   const claims = nodes.flatMap((node) => {
@@ -27,7 +27,7 @@ export async function ownVmsOf<Node extends PlannedNode>(
   const seen = await observe(() => identifyVms(api, claims));
   return claims.flatMap((claim) => {
     const found = seen.isKnown ? ownershipOf(claim, seen.value) : { kind: "unknown" as const, reason: seen.reason };
-    if (found.kind === "unknown") onUnknown?.(claim.node.name, found.reason);
+    if (found.kind === "unknown") onUnknown?.(claim.node.name, found.reason, seen.isKnown ? undefined : seen.cause);
     return found.kind === "own" && !found.guest.maintainedHost ? { node: claim.node, guest: found.guest } : [];
   });
 }

@@ -6,10 +6,12 @@
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { removalSteps } from "../../model/removal-hints.ts";
+import { lacksAccess } from "../../proxmox/connection.ts";
 import type { VmControl } from "../../proxmox/vms/vm-control.ts";
 import type { RunningCluster } from "../clients/cluster-description.ts";
 import { namingOf } from "../configuration/host-name.ts";
 import { findPendingVms } from "../gate/pending-vms.ts";
+import { foreignText } from "../observed/platform/foreign-text.ts";
 import { datapathFindings } from "./cilium-datapath.ts";
 import type { AddonCheck, ClusterView, NodeView, PlannedNode } from "./cluster-view.ts";
 import type { Finding, Remaining } from "./finding.ts";
@@ -95,10 +97,23 @@ function hostNameFindings({ node: { name, role }, plan, configuration }: NodeVie
 
 async function vmFindings({ stack, cluster, planned = [], vms, deployed }: RemainingOptions): Promise<Finding[]> {
   const online = planned.filter(({ name }) => cluster.nodes.some((node) => node.name === name));
-  return (vms ? await findPendingVms(vms, online, deployed) : []).map(({ node, keys, danger }) => ({
-    node,
-    kind: "vm",
-    reason: `the VM has pending changes (${keys.join(", ")})`,
-    next: (nodes) => danger ?? `run \`${orrery(`reboot ${stack} ${nodes.join(" ")} --power-cycle`)}\``,
-  }));
+  if (!vms) return [];
+  const unread: Finding[] = [];
+  const pending = await findPendingVms(vms, online, deployed, (node, reason, cause) => {
+    // Other checks report a VM whose identity is unknown, and `status` doesn't require access to Proxmox VE.
+    if (!cause || lacksAccess(cause)) return;
+    // This is a subject and not a node, because an unknown result for every node means that the cluster is down.
+    const subject = `the VM of ${node}`;
+    const next = (): string => "look for pending changes in Proxmox VE";
+    unread.push({ subject, kind: "unknown", reason: foreignText().line(reason), next });
+  });
+  const found = pending.map(
+    ({ node, keys, danger }): Finding => ({
+      node,
+      kind: "vm",
+      reason: `the VM has pending changes (${keys.join(", ")})`,
+      next: (nodes) => danger ?? `run \`${orrery(`reboot ${stack} ${nodes.join(" ")} --power-cycle`)}\``,
+    }),
+  );
+  return [...found, ...unread];
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { inventoryFor } from "../../../../src/features/hosts/operations/hosted-cluster.ts";
 import { planMaintenance } from "../../../../src/features/hosts/operations/maintenance.ts";
 import { PowerOn } from "../../../../src/features/hosts/operations/power-on.ts";
@@ -10,7 +11,12 @@ import type { VmState } from "../../../../src/lab/proxmox/state.ts";
 import { identityOf, setSmbios } from "../../../../src/lab/proxmox/vm-identity.ts";
 import { describePending, findPendingVms } from "../../../../src/operations/gate/pending-vms.ts";
 import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
+import { RolloutEnd } from "../../../../src/operations/nodes/rollout-end.ts";
+import { hostChecks } from "../../../../src/operations/pending-settings/checks.ts";
+import { isSilent } from "../../../../src/operations/pending-settings/find-pending.ts";
+import { describeRemaining, grouped } from "../../../../src/operations/pending-settings/finding.ts";
 import { HaMembership } from "../../../../src/proxmox/ha/membership.ts";
+import { VmControl } from "../../../../src/proxmox/vms/vm-control.ts";
 import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the power of VMs", () => {
@@ -244,5 +250,28 @@ describe("the power of VMs", () => {
       ...["node.drain node22", "vm.shutdown vm/102022", "vm.start vm/102022", "node.uncordon node22"],
     ]);
     assert.deepEqual(await found(), [own, foreign]);
+  });
+
+  describe("whose pending changes cannot be read", () => {
+    const planned = () => [{ name: "node21", vm: { vmId: rig.vmOf("node21").vmId, host: "" } }];
+    beforeEach(() => mock.method(VmControl.prototype, "settings", async () => assert.fail("timeout")));
+    afterEach(() => mock.restoreAll());
+
+    it("are named by `status`, which still checks the rest", async () => {
+      const options = { stack: "luna", cluster: rig.options.cluster, planned: planned(), vms: rig.vms };
+      const remaining = grouped((await Promise.all(hostChecks.map((check) => check(options)))).flat());
+      assert.deepEqual(remaining.map(describeRemaining), [
+        "cannot check whether all settings are in effect for the VM of node21: timeout; look for pending changes in Proxmox VE",
+      ]);
+      assert.equal(isSilent(remaining, 1), false);
+    });
+
+    it("are named by `up`", async () => {
+      const deployed = { nodes: new Map([["node21", { live: {} }]]), clusterNames: [] };
+      const end = new RolloutEnd({ proxmox: rig.vms.api, facts: { nodes: planned() }, deployed, isPreview: false });
+      const lines: string[] = [];
+      await end.finishVms({ options: { log: (line) => lines.push(line) } });
+      assert.deepEqual(lines, ["cannot check whether `up` must restart the VM of node21 for pending changes: timeout"]);
+    });
   });
 });
