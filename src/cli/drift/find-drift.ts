@@ -170,7 +170,7 @@ function differencesIn({ outcome, changes, tracker }: StackRun): Difference[] {
   return differencesOf({ ...outcome, changes }, tracker.changedPaths, tracker.warnings);
 }
 
-async function checkNodes(run: StackRun, found: Drift): Promise<void> {
+export async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const { engine } = run.context;
   const { folders } = engine;
   run.begin("reading the nodes");
@@ -186,7 +186,8 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const { canaries, nodes } = stack.deployed;
   if (canaries && !canaries.isUnfinished)
     add(found, "conditions", run.stack, [describeCanaries(canaries, sorted([...nodes.keys()]))]);
-  const ofAddons = await expiringCertificates(files.kubeconfig, run.plan?.addons ?? []);
+  const unread = (text: string): void => add(found, "failures", run.stack, [text]);
+  const ofAddons = await expiringCertificates(files.kubeconfig, run.plan?.addons ?? [], Date.now(), unread);
   found.certificates.push(...named([...expiryNotices(run.stack, outputs), ...ofAddons]));
   const offline = sorted([...nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])));
   for (const name of offline) add(found, "conditions", run.stack, [`${name} is offline`]);
