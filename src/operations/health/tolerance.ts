@@ -38,7 +38,7 @@ export interface Change extends Pick<Request, "node" | "interrupts" | "changing"
 export class Tolerance {
   private readonly options: Pick<OperationOptions, "cluster" | "requireReady" | "progress"> & RecoveryOptions;
   readonly recovery: Recovery;
-  /** Nodes whose kubelet was queried in this run. */
+  /** Nodes whose kubelet was seen healthy in this run. */
   private readonly asked = new Set<string>();
   private readonly etcdHealth = new WaveRequest<EtcdHealth[]>();
   private readonly kubernetes = new WaveRequest<KubernetesState>();
@@ -121,8 +121,9 @@ export class Tolerance {
     const unknown = nodes.filter(({ name }) => !this.asked.has(name));
     const problems = unknown.map(async (node) => {
       const kubelet = await observe(() => talosctl.service(node, "kubelet"));
-      if (kubelet.isKnown && !kubelet.value.isHealthy)
-        return [{ name: node.name, reason: kubeletReason(node, kubelet.value) }];
+      // Kubernetes' view of the node decides for now, so that a node whose Talos API is down blocks no repair.
+      if (!kubelet.isKnown) return [];
+      if (!kubelet.value.isHealthy) return [{ name: node.name, reason: kubeletReason(node, kubelet.value) }];
       this.asked.add(node.name);
       return [];
     });

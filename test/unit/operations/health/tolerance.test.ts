@@ -44,4 +44,12 @@ describe("what the gate observes", () => {
       await assert.rejects(check(talos, { ...api, ready: async () => answers.shift() }), /connection refused/);
     });
   });
+
+  it("asks a kubelet again after a failed request, but not after it was healthy", async () => {
+    const answers = [refused, async () => ({ isHealthy: true })];
+    let requests = 0;
+    const tolerance = new Tolerance({ cluster: { nodes: [node] }, requireReady: true });
+    for (const _ of [1, 2, 3]) await tolerance.crashingKubelets([node], { service: () => answers[requests++]() });
+    assert.equal(requests, 2);
+  });
 });
