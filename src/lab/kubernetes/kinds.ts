@@ -57,11 +57,11 @@ export class Kinds {
   }
 
   apiVersions(): string[] {
-    return [...new Set([...this.byName.keys()].map((key) => key.replace(/^\/|\/[^/]+$/g, "")))];
+    return [...new Set(this.all().map(({ apiVersion }) => apiVersion))];
   }
 
-  all(): Kind[] {
-    return [...this.byName.values()];
+  all(): (Kind & { apiVersion: string })[] {
+    return [...this.byName].map(([key, kind]) => ({ ...kind, apiVersion: key.replace(/^\/|\/[^/]+$/g, "") }));
   }
 
   /** Finds a kind by kubectl's names: `nodes`, `node`, `Node`, `ciliumnodes.cilium.io`. */

@@ -15,7 +15,11 @@ export async function requireAnswer(kubeconfig: KubeconfigText): Promise<void> {
 /** Returns the cluster's APIs in the format of `.Capabilities.APIVersions`. Like Helm, it omits unavailable groups. */
 export async function readApis(kubeconfig: KubeconfigText): Promise<string[]> {
   const { kubectl } = LiveCluster.at(kubeconfig);
-  const partly = (error: unknown): string => (error instanceof ToolError && error.answer?.stdout) || "";
+  // If a group is unavailable, kubectl prints the others and fails.
+  const partly = (error: unknown): string => {
+    if (!(error instanceof ToolError && error.stderr.includes("unable to retrieve the complete list"))) throw error;
+    return error.answer?.stdout ?? "";
+  };
   const lists = Promise.all([kubectl("api-versions"), kubectl("api-resources", "--no-headers").catch(partly)]);
   const [versions, resources] = await explained("cannot list the APIs", lists);
   const kinds = [...resources.matchAll(/(\S+) +(?:true|false) +(\w+)$/gm)].map(([, api, kind]) => `${api}/${kind}`);

@@ -53,6 +53,8 @@ const flags: FlagSet = {
   },
 };
 
+const resourceFlags: FlagSet = { ...flags, switches: `${flags.switches} no-headers` };
+
 const evictionMs = 5_000;
 
 interface Command {
@@ -95,7 +97,7 @@ export function kubectlTool(world: World, talos: TalosLab): Tool {
     const first = verbIn(call.args, flags);
     const verb = verbs.get(first);
     if (!verb || (verb === logs && !isDnsLog(call.args))) throw notSimulated(`kubectl ${first}`.trim());
-    const parsed = parseFlags(call.args, flags);
+    const parsed = parseFlags(call.args, verb === apiResources ? resourceFlags : flags);
     const [name = "", ...words] = parsed.words;
     if (lastOf(parsed, "filename") === "-") throw notSimulated(`kubectl ${name} --filename -`);
     const command = reach(world, talos, call, parsed);
@@ -215,12 +217,18 @@ async function drain(command: Command, nodes: string[]): Promise<ToolResult> {
   return { stdout, stderr, code: 0 };
 }
 
-/** `api-resources --output name`. All types of the lab have all verbs. */
+/** `api-resources` with `--output name` or `--no-headers`. All types of the lab have all verbs. */
 function apiResources({ kubernetes, clusterId, parsed }: Command): string {
-  if (lastOf(parsed, "output") !== "name") throw notSimulated("kubectl api-resources", "without --output name");
+  const hasNames = lastOf(parsed, "output") === "name";
+  if (!hasNames && !parsed.switches["no-headers"])
+    throw notSimulated("kubectl api-resources", "without --output name or --no-headers");
   const kinds = kubernetes.api(clusterId).kinds.all();
   const wanted = kinds.filter(({ namespaced }) => namespaced === (parsed.switches.namespaced ?? namespaced));
-  return `${[...new Set(wanted.map(qualifiedPlural))].join("\n")}\n`;
+  const lines = wanted.map((each) => {
+    const name = qualifiedPlural(each);
+    return hasNames ? name : [name.split(".")[0], each.apiVersion, each.namespaced, each.kind].join("   ");
+  });
+  return `${[...new Set(lines)].join("\n")}\n`;
 }
 
 /** `get <type>[,<type>...]`: prints one table per type, or one list. */
