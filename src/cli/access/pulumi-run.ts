@@ -64,11 +64,16 @@ export async function prepareOperation(
   return { args: urns.flatMap((urn) => ["--exclude", urn]), runsProgram: isExpired.isKnown && isExpired.value };
 }
 
-/** Returns an empty name if no stack is selected. Pulumi then prompts for one. */
+/**
+ * Returns an empty name outside a project, which Pulumi then reports.
+ * @throws Error if no stack is selected, because a stack that the user picks at Pulumi's prompt cannot be checked
+ */
 async function selectedStack(cwd: string, env: Record<string, string>): Promise<string> {
   const selected = await observe(() => runCli(["stack", "--show-name"], cwd, env));
   if (selected.isKnown) return selected.value;
-  if (/no stack selected|no Pulumi\.yaml/.test(selected.reason)) return "";
+  if (selected.reason.includes("no Pulumi.yaml")) return "";
+  if (selected.reason.includes("no stack selected"))
+    throw new Error("cannot check the refresh, because no stack is selected; pass --stack");
   throw new Error(`cannot check the refresh, because the selected stack is unknown; pass --stack: ${selected.reason}`);
 }
 

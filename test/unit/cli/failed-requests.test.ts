@@ -21,14 +21,17 @@ describe("a command after a failed request", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("only starts an unchecked refresh if Pulumi reports that no stack is selected", async () => {
+  it("starts no refresh of an unknown stack", async () => {
     const engine = { folders: foldersOf(folder, false), connect: async () => ({ PATH: folder }) } as unknown as Engine;
     const prepareWith = (error: string): Promise<unknown> => {
       writeFileSync(join(folder, "pulumi"), `#!/bin/sh\necho 'error: ${error}' >&2\nexit 255\n`, { mode: 0o755 });
       return prepareOperation(engine, { verb: "refresh", refreshes: true }, folder);
     };
     await assert.rejects(prepareWith("timeout"), /cannot check the refresh, .*; pass --stack: .*timeout$/);
-    assert.deepEqual(await prepareWith("no stack selected; please use `pulumi stack select`"), { args: [] });
+    await assert.rejects(prepareWith("no stack selected; please use `pulumi stack select`"), {
+      message: "cannot check the refresh, because no stack is selected; pass --stack",
+    });
+    assert.deepEqual(await prepareWith("no Pulumi.yaml project file found"), { args: [] });
   });
 
   it("warns that the stacks with saved credentials may not be all", async () => {
