@@ -6,7 +6,7 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
-import { observe, optionalDetail } from "../../model/observation.ts";
+import { errorBehind, observe, optionalDetail } from "../../model/observation.ts";
 import { failedWith } from "../clients/errors.ts";
 import { parseResources } from "../clients/talos-resources.ts";
 import type { MachineStatus, NodeAddress, Talosctl } from "../clients/talosctl.ts";
@@ -78,7 +78,10 @@ export async function diagnoseNode(
     return [silence(node, error)];
   }
   if (status.stage === "running" && status.ready) return [];
-  const [log, hasTime] = await Promise.all([readLog(node, talosctl), isSynchronized(node, status, talosctl)]);
+  const [log = "", hasTime] = await Promise.all([
+    optionalDetail(readLog(node, talosctl)),
+    isSynchronized(node, status, talosctl),
+  ]);
   return causesIn(node, { status, log, hasTime }, command);
 }
 
@@ -90,11 +93,20 @@ export async function diagnoseNodes(nodes: NodeAddress[], talosctl: Talosctl, co
 
 /**
  * Returns a cause if a node that is ready has lost its DNS or NTP servers. It reads two logs, and only probes the
- * servers if a log shows such an error. Never throws, and returns nothing if the node does not answer.
+ * servers if a log shows such an error. Never throws.
+ * @param unread receives a warning if a request fails and no cause is found
  */
-export async function diagnoseUplink(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
-  const causes = await Promise.all([lostTime(node, talosctl), lostDns(node, talosctl)]);
-  return causes.flat().slice(0, 1);
+export async function diagnoseUplink(
+  node: NodeAddress,
+  talosctl: Talosctl,
+  unread?: (warning: string) => void,
+): Promise<NodeCause[]> {
+  const checks = await Promise.all([lostTime, lostDns].map((check) => observe(() => check(node, talosctl))));
+  const causes = checks.flatMap((each) => (each.isKnown ? each.value : []));
+  const failed = checks.find((each) => !each.isKnown);
+  if (failed && causes.length === 0)
+    unread?.(`cannot check whether ${node.name} reaches its DNS and NTP servers: ${readableError(failed.reason)}`);
+  return causes.slice(0, 1);
 }
 
 /** Checks DNS separately, because a node whose NTP servers are IP addresses logs no time error when DNS fails. */
@@ -103,8 +115,7 @@ async function lostDns(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause
   const error = lastError(log, /error serving dns request.*"error": "(.*)"/);
   if (!error) return [];
   // The logged error can be old, so it only counts if a probe confirms it.
-  const probe = await observe(() => dnsProblem(node, talosctl));
-  if (!probe.isKnown || !probe.value) return [];
+  if (!(await dnsProblem(node, talosctl))) return [];
   const hint = `${dnsHint}, or set \`dnsServers\``;
   return [{ node: node.name, kind: "dns", problem: "it reaches no DNS server", error: readableError(error), hint }];
 }
@@ -118,7 +129,9 @@ async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCaus
   if (probe.isKnown && probe.value) return [timeCause(node, "it reaches no NTP server", probe.value)];
   // The probe uses plain NTP, so it misses a blocked NTS key exchange. Check the log for a later successful one.
   const lacksSession = ntsError.test(logged) && log.lastIndexOf("established NTS session") < log.lastIndexOf(logged);
-  return lacksSession ? [timeCause(node, "its clock does not synchronize", logged)] : [];
+  if (lacksSession) return [timeCause(node, "its clock does not synchronize", logged)];
+  if (!probe.isKnown) throw errorBehind(probe);
+  return [];
 }
 
 export function causesIn(
@@ -240,7 +253,7 @@ function lastError(log: string, pattern: RegExp, withinMs: number = Number.POSIT
 }
 
 async function readLog(node: NodeAddress, talosctl: Talosctl, command: string[] = ["dmesg"]): Promise<string> {
-  return (await optionalDetail(talosctl.call(node, command, quick)))?.stdout ?? "";
+  return (await talosctl.call(node, command, quick)).stdout;
 }
 
 /**

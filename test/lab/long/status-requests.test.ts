@@ -45,8 +45,6 @@ describe("the requests of `status`", function () {
     assert.ok(good.lines.includes("luna: healthy, 1 of 1 nodes ready") && good.requests.length > 10);
     const namesFailure = (line: string): boolean => /injected|does not answer/.test(line);
     const isFinding = (line: string): boolean => /^\s*(problem|warning|unknown|error):|not (ready|joined)/.test(line);
-    // Known gaps: `status` then does not look for lost DNS or NTP servers.
-    const optional = / (dmesg|logs dns-resolve-cache .*)$/;
 
     const mistakes: string[] = [];
     for (const [index, request] of good.requests.entries()) {
@@ -56,8 +54,7 @@ describe("the requests of `status`", function () {
       const { requests, lines } = await expecting(/unknown: /, () => readStatus(oneNode, [fault]));
       const added = lines.filter((line) => !good.lines.includes(line));
       const isReplaced = requests.length > good.requests.length && lines.join() === good.lines.join();
-      if (!added.some(namesFailure) && !isReplaced && !optional.test(request.argument))
-        mistakes.push(`${request.argument}: the failure is not reported`);
+      if (!added.some(namesFailure) && !isReplaced) mistakes.push(`${request.argument}: the failure is not reported`);
       for (const line of added)
         if (isFinding(line) && !namesFailure(line)) mistakes.push(`${request.argument}: ${line}`);
     }

@@ -73,7 +73,7 @@ async function readHealth(
   const [etcd, versions, ofTalos] = await Promise.all([
     readEtcdSummary(cluster),
     readNodeVersions(cluster, isAvailable(summary) ? answers.kubectl : undefined),
-    readTalosCauses(answering, readyAmong(summary.nodes)),
+    readTalosCauses(answering, readyAmong(summary.nodes), (text) => run.outcome.warnings.push(text)),
     addPlatform(
       run,
       clusterState.stack,

@@ -62,7 +62,7 @@ export async function addDownstreamPlatforms(
       const warn = (text: string): void => void run.outcome.warnings.push(`downstream cluster ${name}: ${text}`);
       const [platform, ofTalos, ofVolumes, failed, expiring, lost, stranded] = await Promise.all([
         observePlatform(answers.kubectl, { ...expected, hasSharedLists: true }, () => secretsOf(stack)),
-        readTalosCauses(cluster, readyAmong(nodes)),
+        readTalosCauses(cluster, readyAmong(nodes), warn),
         readVolumeCauses(cluster, hasVolumes ? nodes.map((node) => node.name).filter(readyAmong(nodes)) : []),
         checkCauses(file, downstreamRollout(config, name).healthChecks, () => secretsOf(stack)),
         expiringCertificates(file, downstream?.addons[name] ?? [], Date.now(), warn),

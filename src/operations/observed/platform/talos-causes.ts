@@ -14,13 +14,18 @@ const answerSeconds = 30;
 /**
  * Diagnoses a few nodes that are not ready, and checks DNS and NTP on one ready node. Another step of `status` reports
  * nodes that do not answer.
+ * @param unread receives a warning if DNS and NTP cannot be checked
  */
-export async function readTalosCauses(cluster: RunningCluster, isReady: (node: string) => boolean): Promise<Cause[]> {
+export async function readTalosCauses(
+  cluster: RunningCluster,
+  isReady: (node: string) => boolean,
+  unread?: (warning: string) => void,
+): Promise<Cause[]> {
   const unready = cluster.nodes.filter(({ name }) => !isReady(name));
   const ready = cluster.nodes.findLast(({ name }) => isReady(name));
   const found = await observe(async () => {
     const { talosctl } = await new LiveCluster(cluster, { seconds: answerSeconds }).connect();
-    return Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl) : []]);
+    return Promise.all([diagnoseNodes(unready, talosctl), ready ? diagnoseUplink(ready, talosctl, unread) : []]);
   });
   // A failure here means that talosctl cannot run at all. Report nothing, because the etcd check already reports that.
   if (!found.isKnown) return [];

@@ -104,4 +104,15 @@ describe("the causes that Talos reports", () => {
     assert.match(obstaclesIn(lines, false).join(), /^it has no time: dial tcp 192.0.2.1:4460: .*reach its NTP servers/);
     assert.deepEqual(obstaclesIn(lines, true), []);
   });
+
+  for (const failing of ["dmesg", "logs", "get"]) {
+    it(`warns that DNS and NTP are not checked if \`talosctl ${failing}\` fails`, async () => {
+      const call = async (_: unknown, [verb]: string[]) =>
+        verb === failing ? assert.fail("timeout") : { code: 0, stdout: failing === "get" ? log(time("EOF")) : "" };
+      const lines: string[] = [];
+      const node = { name: "a", address: "192.0.2.9" };
+      assert.deepEqual(await diagnoseUplink(node, { call } as never, (line) => lines.push(line)), []);
+      assert.deepEqual(lines, ["cannot check whether a reaches its DNS and NTP servers: timeout"]);
+    });
+  }
 });
