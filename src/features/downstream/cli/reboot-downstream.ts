@@ -28,9 +28,8 @@ export async function rebootDownstream(
     for (const node of request.nodes) requireKnown(`node of cluster ${cluster.name}`, node, known);
     const endpoint = /^\s*server: (\S+)/m.exec(requireCredential(await found.kubeconfig(), "kubeconfig"))?.[1] ?? "";
     const options = { ...config.rollout, cluster, endpoint, log, progress: (message: string) => log(`  ${message}`) };
-    await whilePaused(downstream.management.kubectl, cluster.name, "reboot", () =>
-      Reboot.onRequest(options, request.nodes, steps),
-    );
+    const reboot = () => Reboot.onRequest(options, request.nodes, steps);
+    await whilePaused(downstream.management.kubectl, cluster.name, "reboot", reboot, log);
     return true;
   });
   if (!isDone) notDeployed(name.cluster);

@@ -6,7 +6,7 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
-import { bestEffort } from "../../../model/observation.ts";
+import { observe } from "../../../model/observation.ts";
 import type { PauseCause } from "../../../model/reported-status.ts";
 import { refusedIf, type Verdict } from "../../../model/verdict.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
@@ -82,6 +82,7 @@ export async function setPause(management: Kubectl, cluster: string, cause: Paus
 /**
  * Runs `work` while Cluster API changes no machine. It also ends the pause of an interrupted run of the same command,
  * and keeps that of a user.
+ * @param log receives a warning if the pause cannot be ended after a failure
  * @param mustStay whether the pause has to last after a failure. @default never
  */
 export async function whilePaused<T>(
@@ -89,6 +90,7 @@ export async function whilePaused<T>(
   cluster: string,
   cause: "reboot" | "restore" | "restored",
   work: () => Promise<T>,
+  log: (message: string) => void,
   mustStay: () => boolean = () => false,
 ): Promise<T> {
   const found = await readPause(management, cluster);
@@ -97,8 +99,12 @@ export async function whilePaused<T>(
   if (found && !isOwn) return work();
   await setPause(management, cluster, cause);
   const result = await work().catch(async (error: unknown) => {
-    // `status` shows a pause that remains.
-    if (!mustStay()) await bestEffort(setPause(management, cluster, undefined));
+    if (mustStay()) throw error;
+    const ended = await observe(() => setPause(management, cluster, undefined));
+    if (!ended.isKnown)
+      log(
+        `warning: cannot unpause Cluster API for the downstream cluster ${cluster}: ${ended.reason}; run this command again`,
+      );
     throw error;
   });
   await setPause(management, cluster, undefined);

@@ -57,6 +57,7 @@ export async function restoreDownstream(options: DownstreamRestoreOptions): Prom
     name,
     isRestored ? "restored" : "restore",
     work,
+    options.log,
     () => isRestored || existsSync(record),
   );
 }
@@ -115,6 +116,7 @@ async function forgetLost({
     name,
     "restore",
     () => forgetOthers(kubectl, name, kept),
+    log,
     () => true,
   );
 }

@@ -18,7 +18,7 @@ describe("the pause of a downstream cluster during a command", () => {
       during = await readPause(kubectl, "a");
       if (fails) throw new Error("refused");
     };
-    const run = whilePaused(kubectl, "a", "reboot", work, () => mustStay);
+    const run = whilePaused(kubectl, "a", "reboot", work, assert.fail, () => mustStay);
     await (fails ? assert.rejects(run, /refused/) : run);
     return [during, await readPause(kubectl, "a")];
   }
@@ -32,5 +32,20 @@ describe("the pause of a downstream cluster during a command", () => {
   it("keeps that of a user, and that of another command", async () => {
     assert.deepEqual(await pauses(management(undefined, true)), ["other", "other"]);
     assert.deepEqual(await pauses(management("restore")), ["restore", "restore"]);
+  });
+
+  it("is reported if it cannot be ended after a failure", async () => {
+    const answering = management();
+    const kubectl: Kubectl = async (...args) =>
+      args.join().includes('"paused":null') ? assert.fail("timeout") : answering(...args);
+    const lines: string[] = [];
+    const work = async (): Promise<void> => assert.fail("refused");
+    await assert.rejects(
+      whilePaused(kubectl, "a", "reboot", work, (line) => lines.push(line)),
+      /refused/,
+    );
+    assert.deepEqual(lines, [
+      "warning: cannot unpause Cluster API for the downstream cluster a: timeout; run this command again",
+    ]);
   });
 });
