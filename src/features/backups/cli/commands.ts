@@ -7,7 +7,6 @@ import { publishSerial } from "../../../cli/context/last-deployment.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../../../cli/context/with-cluster.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { describe } from "../../../config/problems.ts";
-import { bestEffort } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { isRehearsal, noEtcdText } from "../../../operations/snapshots/rehearsal.ts";
 import { decrypt, requireFrom, requireIntact } from "../../../operations/snapshots/snapshot-file.ts";
@@ -84,8 +83,7 @@ export async function restore(
         if (snapshot) await openSnapshot({ ...found, log() {} }, { ...request, from: snapshot.file }, cwd, folder);
       };
       const { continued, paused = [] } = await restoreEtcd(found, options, checkSnapshot);
-      // The mark only improves the messages of `drift`, so its failure must not fail a finished restore.
-      if (!found.downstream) await bestEffort(markRestored(found.clusterState.stack));
+      if (!found.downstream) await markRestored(found.clusterState.stack, found.log);
       // The snapshot has the serial of its time, which older copies of the state would pass.
       if (!found.downstream) await publishSerial(found.clusterState.stack);
       return {

@@ -21,6 +21,9 @@ export default {
   amendStore: (store, shared, config) => withGivenKey(store, shared?.backup, config),
 } satisfies Context;
 
+/** The stacks that a command has warned about, because it can check a stack several times. */
+const warned = new WeakMap<EngineStack["engine"], string[]>();
+
 /** @throws RefusedError if the latest recovery file has a later deployment of the same stack */
 async function requireSavedSerial({ engine, name, opened }: EngineStack): Promise<void> {
   const { origin, serial } = versionOf(opened);
@@ -28,6 +31,9 @@ async function requireSavedSerial({ engine, name, opened }: EngineStack): Promis
   const seen = await savedVersionOf(engine, name);
   // The command can be the repair of the bucket, so it is not refused.
   if (!seen.isKnown) {
+    const stacks = warned.get(engine) ?? [];
+    if (stacks.includes(name)) return;
+    warned.set(engine, [...stacks, name]);
     const text = `cannot compare the state of stack ${name} with the latest recovery file, so it can be outdated: ${seen.reason}`;
     process.stderr.write(`warning: ${printable(text)}\n`);
     return;

@@ -5,11 +5,17 @@
 
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
+import { observe } from "../../../model/observation.ts";
 
 const tag = "orrery:restored";
 
-export async function markRestored(stack: EngineStack): Promise<void> {
-  await stack.setTag(tag, await stateTime(stack));
+/** Only warns about a failure, because the restore has finished, and the mark only changes the messages of `drift`. */
+export async function markRestored(stack: EngineStack, log: (message: string) => void): Promise<void> {
+  const marked = await observe(async () => stack.setTag(tag, await stateTime(stack)));
+  if (!marked.isKnown)
+    log(
+      `warning: cannot record the restore, so \`drift\` reports its effects as changes outside of Orrery: ${marked.reason}`,
+    );
 }
 
 export async function isJustRestored(stack: EngineStack): Promise<boolean> {

@@ -2,7 +2,7 @@
 
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
-import { bestEffort, observe } from "../../../model/observation.ts";
+import { observe } from "../../../model/observation.ts";
 import { offlineMembers } from "../../../operations/clients/cluster-description.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { alarmTypes } from "../../../operations/clients/etcd-status.ts";
@@ -235,8 +235,14 @@ export class Evacuation extends HostOperation {
         done(this.steps.get(node) as Step);
       }
     } catch (error) {
-      // If this fails too, the mark remains for `resume`.
-      for (const node of running) await bestEffort(this.release(node));
+      for (const node of running) {
+        const released = await observe(() => this.release(node));
+        if (released.isKnown) continue;
+        // The VM keeps its maintenance mark, so `resume` finds it.
+        log(
+          `warning: ${node.name} can still be cordoned: ${released.reason}; run \`${orrery(`resume ${this.host}`)}\``,
+        );
+      }
       throw error;
     }
   }

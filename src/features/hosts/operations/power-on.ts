@@ -91,6 +91,7 @@ export class PowerOn extends HostOperation {
       // The name of a downstream machine is unknown while its host is silent.
       const vm = nodesOf(this.options).includes(node) ? await this.vmOf(node) : await vms.locate({ vmId, host });
       if (vm.maintainedHost === vm.host) {
+        // The host can be off. `resume` starts the VM despite the mark, because other nodes of the cluster run.
         await bestEffort(vms.markShutdown(vm, false));
         log(`${node.name} is not started, because ${vm.host} is in maintenance`);
         this.skipped.push(node.name);

@@ -8,7 +8,7 @@ import { orrery } from "../../../../config/command-name.ts";
 import { printable } from "../../../../config/printable.ts";
 import { keysIn, type PublicKeys } from "../../../../config/public-keys.ts";
 import { messageOf } from "../../../../model/message.ts";
-import { bestEffort, observe } from "../../../../model/observation.ts";
+import { observe } from "../../../../model/observation.ts";
 import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
 import { writeAtomically } from "../../../../util/write-atomically.ts";
 import { fileTime } from "../../operations/backup.ts";
@@ -101,8 +101,7 @@ export async function saveInBucket(
     throw new UnrelatedStates(
       `${location} does not replace the latest recovery file, because ${conflict.reason}; ${conflictHint()}`,
     );
-  // A bucket can forbid deletions, and the next command tries again.
-  await bestEffort(store.expire(files, summary, destination));
+  await store.expire(files, summary, destination);
   return location;
 }
 

@@ -6,6 +6,8 @@
  * so the keys of a destroyed cluster stay. An *unrelated* file does not continue the latest one, and never replaces it.
  */
 import { z } from "zod";
+import { printable } from "../../../../config/printable.ts";
+import { observe } from "../../../../model/observation.ts";
 import { type Bucket, BucketError } from "../../../../operations/snapshots/bucket.ts";
 import { sha256 } from "../../../../util/checksums.ts";
 import { parseJson } from "./records.ts";
@@ -97,13 +99,21 @@ export class RecoveryStore {
     return this.location + name;
   }
 
-  /** Deletes the old files that an added one replaces. @param files from before that upload */
+  /**
+   * Deletes the old files that an added one replaces. Only warns about a failure, because the next save tries again.
+   * @param files from before that upload
+   */
   async expire(files: StoredFile[], added: Summary, { keepDays, keepAtLeast }: Retention): Promise<void> {
     if (added.conflict) return;
     const own = files.filter(({ series, isUnrelated }) => !isUnrelated && series === seriesOf(added));
     for (const { name, timeMs } of own.slice(0, -keepAtLeast)) {
       if (timeMs > Date.now() - keepDays * 86_400_000) break;
-      for (const key of [name, `${name}.json`]) await this.bucket.delete(this.prefix + key);
+      const deleted = await observe(async () => {
+        for (const key of [name, `${name}.json`]) await this.bucket.delete(this.prefix + key);
+      });
+      if (deleted.isKnown) continue;
+      process.stderr.write(`warning: cannot delete expired recovery files: ${printable(deleted.reason)}\n`);
+      return;
     }
   }
 }
