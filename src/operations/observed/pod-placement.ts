@@ -34,12 +34,16 @@ export function placementProblem(
     ([key, value]): Requirement => ({ key, operator: "In", values: [String(value)] }),
   );
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
+  // Unlike for a volume, `matchFields` counts for a pod. Its only field is the node's name, treated here as a label.
   const nodeSelectorTerms = required.map((term) => ({
-    ...term,
-    matchExpressions: [...selected, ...(term.matchExpressions ?? [])],
+    matchExpressions: [...selected, ...(term.matchExpressions ?? []), ...(term.matchFields ?? [])],
   }));
   const selectsAll = nodeSelectorTerms.every((term) => term.matchExpressions.length === 0);
-  const matching = nodes.filter((node) => selectsAll || canUse(node, { nodeSelectorTerms }));
+  const withName = (node: TaintedNode): LabeledNode => ({
+    ...node,
+    labels: { ...node.labels, "metadata.name": node.name },
+  });
+  const matching = nodes.filter((node) => selectsAll || canUse(withName(node), { nodeSelectorTerms }));
   if (matching.length === 0) {
     return {
       reason: `its pods need a node ${describePlace({ nodeSelectorTerms })}, and there is none`,

@@ -8,6 +8,8 @@ const requiring = (...terms) => ({
   affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } } },
 });
 const rack = (name) => ({ matchExpressions: [{ key: "rack", operator: "In", values: [name] }] });
+const named = (name, operator = "In") =>
+  requiring({ matchFields: [{ key: "metadata.name", operator, values: [name] }] });
 const tainted = (toleration) => [{ tolerations: [toleration] }, [node({}, taint)]];
 const blocked = /^each node that its pods select has a taint that they don't tolerate \(gpu\)$/;
 
@@ -27,6 +29,10 @@ table("src/operations/observed: why a pod fits no node", ([pod, nodes]) => place
     [{ nodeSelector: { ssd: "" }, ...requiring(rack("a")) }, [node({ ssd: "" }), node({ rack: "a" })]],
     /with ssd= and rack=a,/,
   ],
+  ["the name of a node", [named("wk01"), [node()]], undefined],
+  ["the name of no node", [named("wk02"), [node()]], /with metadata.name=wk02,/],
+  ["the only node is excluded by its name", [named("wk01", "NotIn"), [node()]], /with metadata.name NotIn wk01,/],
+  ["a taint on the named node", [named("wk01"), [node({}, taint), { ...node(), name: "wk02" }]], blocked],
   ["a taint on the selected node", [{ nodeSelector: { rack: "a" } }, [node(), node({ rack: "a" }, taint)]], blocked],
   ["a taint on one of two nodes", [{}, [node(), node({}, taint)]], undefined],
   ["a taint that only prefers", [{}, [node({}, { ...taint, effect: "PreferNoSchedule" })]], undefined],
