@@ -34,13 +34,19 @@ import { otherDns, overridingFlags, taintsOfWorkers, unreachableEtcd, unusedServ
 import { proxiedCluster } from "./proxy.ts";
 import type { Check, MachineConfigProblem, Subject } from "./subject.ts";
 import { systemMounts } from "./system-mounts.ts";
-import { droppedProvisioning, partitionedDisks, systemDiskVolumes, unencryptedPartitions } from "./volumes.ts";
+import {
+  droppedProvisioning,
+  outgrownLimits,
+  partitionedDisks,
+  systemDiskVolumes,
+  unencryptedPartitions,
+} from "./volumes.ts";
 
 const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
   ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags, vlanSelectors],
-  ...[droppedProvisioning, systemMounts, movedContainerdSettings, shortKubeconfig, unloadedIpvs],
+  ...[droppedProvisioning, outgrownLimits, systemMounts, movedContainerdSettings, shortKubeconfig, unloadedIpvs],
 ];
 
 /** Start of the warning for a missing `talosctl`. */

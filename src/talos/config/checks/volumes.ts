@@ -78,6 +78,21 @@ export const droppedProvisioning: Check = (subject) =>
     }),
   );
 
+/**
+ * Warns about a relative `maxSize`, such as `50%` or `-10GiB`, of a volume that grows. Each of `userVolumes` without
+ * `maxSizeGiB` does. Talos only resolves that size when it creates the volume, and a volume cannot shrink again.
+ * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes (grow.go, partition.go).
+ */
+export const outgrownLimits: Check = (subject) =>
+  subject.documents.flatMap((document) => {
+    const size = String(settingAt(document, "provisioning.maxSize"));
+    const grows = document.kind === "UserVolumeConfig" && settingAt(document, "provisioning.grow") === true;
+    if (!grows || size === "100%" || !/^-|%$/.test(size)) return [];
+    const message = `only applies until the next boot, because ${document.name} has \`grow: true\``;
+    const finding = { message, hint: "set an absolute size, such as 100GiB", isWarning: true } as const;
+    return findingAt(subject, "provisioning.maxSize", finding, documentId(document));
+  });
+
 /** Returns the volumes that can only be partitions of the system disk. @param node @default its disks are unknown */
 export function volumesOnSystemDisk(documents: readonly Plain[], node?: NodePlan): Plain[] {
   return documents.filter((document) => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { nodeRecords } from "../../../../components/talos-cluster/node-records.ts";
 import { PublicRecords } from "../../../../components/talos-cluster/public-records.ts";
+import { outgrownLimits } from "../../../../src/talos/config/checks/volumes.ts";
 import { userVolumePatches } from "../../../../src/talos/config/disk-volumes.ts";
 import { earlierForms, fixedVolumesForm } from "../../../../src/talos/config/earlier-forms.compat.ts";
 import { settingAt } from "../../../../src/talos/config/patches/stack-patches.ts";
@@ -48,5 +49,19 @@ describe("a volume with maxSizeGiB", () => {
     assert.equal(nodeWith(undefined, patch("b", { minSize: "1GiB" })).grows(), false);
     assert.equal(nodeWith(installed(200), patch("b", { minSize: "1GiB" })).grows(), true);
     assert.equal(nodeWith(installed(200), patch("a", { maxSize: "50%" })).grows(), false);
+  });
+});
+
+describe("a maxSize from a patch", () => {
+  function warnings(maxSize: string, grow: boolean): string[] {
+    const content = document("UserVolumeConfig", { name: "a", provisioning: { maxSize } });
+    const subject = { documents: [{ ...content, provisioning: { maxSize, grow } }], patches: [{ path: "p", content }] };
+    return outgrownLimits(subject as never).map(({ path, message }) => `${path}: ${message}`);
+  }
+
+  it("gets a warning if it is relative and the volume grows", () => {
+    const text = "p.provisioning.maxSize: only applies until the next boot, because a has `grow: true`";
+    assert.deepEqual([warnings("50%", true), warnings("-10GiB", true)], [[text], [text]]);
+    assert.deepEqual([warnings("50%", false), warnings("100%", true), warnings("10GiB", true)], [[], [], []]);
   });
 });
