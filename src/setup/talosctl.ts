@@ -7,6 +7,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
@@ -154,10 +155,14 @@ export function requiredVersions(folders: string[]): string[] {
   return [...new Set(folders.flatMap((folder) => versionsIn("talos", sharedFileIn(folder))))].sort();
 }
 
-/** Returns the text of the shared stack file. It is empty if the file cannot be read, which the program reports. */
+/** The limit of `readText` in src/config, which this folder must not import. */
+const largestBytes = 64 * 2 ** 20;
+
+/** Returns the text of the shared stack file; empty if it is unreadable or too large, which the program reports. */
 export function sharedFileIn(folder: string): string {
+  const file = path.join(folder, "Pulumi.shared.yaml");
   try {
-    return readFileSync(path.join(folder, "Pulumi.shared.yaml"), "utf8");
+    return statSync(file).size > largestBytes ? "" : readFileSync(file, "utf8");
   } catch {
     return "";
   }

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import path from "node:path";
+import { largestMiB } from "../../../src/config/text-file.ts";
 import { oldestSdk } from "../../../src/operations/sdk-patches/supported-sdk.ts";
 import { exampleFolder, pinnedPulumi, projectFolder, toolModule } from "../../../src/setup/places.js";
-import { requiredVersions } from "../../../src/setup/talosctl.ts";
+import { requiredVersions, sharedFileIn } from "../../../src/setup/talosctl.ts";
 import { isAtLeast, versionIn, versionsIn } from "../../../src/setup/versions.ts";
 
 describe("versions", () => {
@@ -82,5 +84,16 @@ describe("pins", () => {
     for (const [name, version] of Object.entries({ ...manifest.dependencies, ...manifest.devDependencies })) {
       assert.match(String(version), /^((npm:[\w-]+@)?\d+\.\d+\.\d+|file:\S+)$/, name);
     }
+  });
+
+  it("reads no stack file that the program refuses for its size", () => {
+    using folder = mkdtempDisposableSync(path.join(tmpdir(), "orrery-versions-"));
+    const file = path.join(folder.path, "Pulumi.shared.yaml");
+    writeFileSync(file, "");
+    const lengths = [0, 1].map((extra) => {
+      truncateSync(file, largestMiB * 2 ** 20 + extra);
+      return sharedFileIn(folder.path).length;
+    });
+    assert.deepEqual(lengths, [largestMiB * 2 ** 20, 0]);
   });
 });
