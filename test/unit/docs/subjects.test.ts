@@ -33,9 +33,10 @@ function phrasesIn(page: string, patterns: RegExp[]): string[] {
 }
 
 describe("the subjects of the manual's pages", () => {
-  it("only the changelog describes earlier versions of Orrery", () => {
-    // That page names the release that a test has updated.
-    const pages = ["README.md", ...manual].filter((page) => page !== "docs/reference/tested.md");
+  it("only the changelog, the migration guide and the advisories describe earlier versions of Orrery", () => {
+    // tested.md names the release that a test has updated.
+    const exempt = ["docs/reference/migration.md", "docs/reference/advisories.md", "docs/reference/tested.md"];
+    const pages = ["README.md", ...manual].filter((page) => !exempt.includes(page));
     assert.deepEqual(
       pages.flatMap((page) => phrasesIn(page, history)),
       [],
