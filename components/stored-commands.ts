@@ -20,7 +20,7 @@ export function writeStoredCommands(project: string, compiled: string = import.m
     if (before === text) continue;
     if (!before.startsWith(header)) {
       throw new Error(
-        `${target} is left from a copy of Orrery; delete the copied folders, as CHANGELOG.md#your-own-code describes for a fork`,
+        `${target} is left from a copy of Orrery; delete the copied folders, as docs/reference/migration.md#move-from-a-fork describes`,
       );
     }
     mkdirSync(dirname(target), { recursive: true });
