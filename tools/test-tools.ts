@@ -25,6 +25,7 @@ const condaPackages = {
   postgresql: ["postgresql=18.6"],
   rclone: ["rclone=1.73.3"],
   restic: ["restic=0.18.1"],
+  sops: ["go-sops=3.13.1"],
   ssh: ["asyncssh=2.24.0", "openssh=10.5p1"],
   vault: ["vault=1.21.4"],
 };

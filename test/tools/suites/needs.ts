@@ -32,6 +32,7 @@ const sources: Record<string, Source> = {
   helm: { environment: "helm" },
   postgres: { environment: "postgresql" },
   restic: { environment: "restic" },
+  sops: { environment: "sops" },
   vault: { environment: "vault" },
   weed: { environment: "conda" },
 
