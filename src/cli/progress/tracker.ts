@@ -85,6 +85,7 @@ export class Tracker extends Reports {
     else if (event.resOutputsEvent) this.end(event.resOutputsEvent.metadata);
     else if (event.resOpFailedEvent) this.fail(event.resOpFailedEvent.metadata);
     else if (event.diagnosticEvent) this.listen(event.diagnosticEvent);
+    else if (event.policyEvent) this.violate(event.policyEvent);
   }
 
   /** Shows a line of progress in place of the last one about the same resource. */
@@ -209,6 +210,13 @@ export class Tracker extends Reports {
   clearWarnings(): void {
     this.warnings.length = 0;
     this.reported.warnings.clear();
+  }
+
+  /** The engine reports the violation of a policy only in this event, and then fails with "preview failed". */
+  private violate(event: NonNullable<EngineEvent["policyEvent"]>): void {
+    const text = `policy ${event.policyPackName}/${event.policyName}: ${withoutColors(event.message)}`;
+    const messages = event.enforcementLevel === "mandatory" ? this.errors : this.warnings;
+    messages.push({ urn: event.resourceUrn || undefined, text });
   }
 
   private listen(event: NonNullable<EngineEvent["diagnosticEvent"]>): void {

@@ -101,6 +101,8 @@ function hasOtherInputs({ context, stack: name }: StackRun, stack: EngineStack):
   const { shared, clusters } = context.selection.files;
   // A deliberate rollback must record the older checkout in the state, even if no resource changes.
   if (process.env[rollBackVariable]) return true;
+  // A policy pack must see every stack, and its rules can change outside the site.
+  if (process.env.PULUMI_OPTION_POLICY_PACK) return true;
   // Environments of Pulumi ESC change without any change of the files.
   if (usesEsc(context.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.

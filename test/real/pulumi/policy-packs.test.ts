@@ -40,7 +40,16 @@ describe("the guide to policy packs", () => {
   });
 
   it("stops orrery up before any change", async () => {
-    assert.match(await site.type(`${exported}\n${up} --only`, 1), /error: preview failed\n.*nothing was changed/);
+    const output = await site.type(`${exported}\n${up} --only`, 1);
+    assertViolation(output);
+    assert.match(output, /policy site\/vm-memory: .*nothing was changed/s);
+  });
+
+  it("checks a stack that has not changed", async () => {
+    const preview = "npx orrery preview shared --lab";
+    await site.type("npx orrery up shared --lab");
+    assert.match(await site.type(preview), /no changes since the last up/);
+    assert.doesNotMatch(await site.type(`${exported}\n${preview}`), /since the last up/);
   });
 
   it("fails the preview of a script", async () => {

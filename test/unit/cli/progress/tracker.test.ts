@@ -404,3 +404,14 @@ describe("the display on a terminal", () => {
     assert.match(shown, /questionanswer.*shared {3}deploying.*shared {3}no changes/s);
   });
 });
+
+describe("the violations of a policy pack", () => {
+  it("are errors if the policy is mandatory, and otherwise warnings", () => {
+    const tracker = new Tracker();
+    const policy = { policyPackName: "site", policyName: "size", resourceUrn: vm("lunawk01") };
+    for (const enforcementLevel of ["mandatory", "advisory"])
+      tracker.take(event("policyEvent", { ...policy, enforcementLevel, message: `${enforcementLevel}\n` }));
+    assert.deepEqual(tracker.errors, [{ urn: vm("lunawk01"), text: "policy site/size: mandatory" }]);
+    assert.deepEqual(tracker.warnings, [{ urn: vm("lunawk01"), text: "policy site/size: advisory" }]);
+  });
+});
