@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { FileBackend } from "./cli.ts";
 import { stacksInBackend } from "./deployed-stacks.ts";
 
-const manual = "docs/state.md#a-state-in-a-relative-folder";
+const manual = "docs/reference/migration.md#a-state-in-a-relative-folder";
 
 /** @throws Error if both places have deployed stacks */
 export function chooseBackend(own: FileBackend, earlier: FileBackend, warn: (text: string) => void): FileBackend {

@@ -1,4 +1,4 @@
-/** Follows docs/replace-credentials.md for a stack whose secrets version 1.5 has stored as plain text. */
+/** Follows docs/reference/advisories.md for a stack whose secrets version 1.5 has stored as plain text. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -18,8 +18,8 @@ function compose(plan) {
 }
 export default () => program({ folder: import.meta.dirname, compose });`;
 
-const page = readFileSync(join(projectFolder, "docs/replace-credentials.md"), "utf8");
-const [section = ""] = /^## Secrets leaked through an output.*?(?=^## )/ms.exec(page) ?? [];
+const page = readFileSync(join(projectFolder, "docs/reference/advisories.md"), "utf8");
+const [section = ""] = /^### A program stored all secrets in plain text.*?(?=^##)/ms.exec(page) ?? [];
 const [up, clean, setSecret, newKeys] = [...section.matchAll(/```sh\n *(.*)\n/g)].map(([, line]) =>
   line.replaceAll("luna", "sol").replaceAll("/clusters/", "/orrery/"),
 );
