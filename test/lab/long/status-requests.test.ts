@@ -36,7 +36,7 @@ describe("the requests of `status`", function () {
     await sixNodes.deploy("luna");
     const { requests, lines } = await readStatus(sixNodes);
     assert.ok(lines.includes("luna: healthy, 6 of 6 nodes ready"), lines.join("\n"));
-    assert.ok(requests.length <= 41, requests.map(({ argument }) => argument).join("\n"));
+    assert.ok(requests.length <= 40, requests.map(({ argument }) => argument).join("\n"));
   });
 
   it("are reported or replaced by other requests if they fail, and cause no wrong result", async () => {

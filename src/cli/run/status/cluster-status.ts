@@ -36,13 +36,13 @@ interface DeployedCluster {
 
 /** Runs the checks of `status` that query a cluster, its bucket and its Git repository, and completes the summary. */
 export async function examineCluster(cluster: DeployedCluster): Promise<void> {
-  const { run, clusterState, summary, conditions, isBehind } = cluster;
+  const { run, clusterState, summary, conditions, isBehind, answers } = cluster;
   const [running, vms] = await Promise.all([
     locateCluster(run, clusterState),
     readStackVms(run, clusterState.deployed),
   ]);
-  const silent = run.isShutDown ? [] : await readHealth(cluster, { ...running, answers: cluster.answers }, vms);
-  const examined = { run, clusterState, summary, store: storeOf(run.context.engine.folders, run.stack) };
+  const silent = run.isShutDown ? [] : await readHealth(cluster, { ...running, answers }, vms);
+  const examined = { run, clusterState, summary, answers, store: storeOf(run.context.engine.folders, run.stack) };
   for (const part of statusOfFeatures()) await part.afterHealth?.(examined);
   reportOfflineNodes(cluster);
   if (!isBehind) await reportCopiedVms(run, clusterState.deployed, vms);

@@ -56,6 +56,7 @@ export interface ExaminedCluster {
   summary: ClusterSummary;
   /** The bucket for its etcd snapshots; undefined if it has none. */
   store: Store | undefined;
+  answers: SharedAnswers;
 }
 
 /** Entries for the lists of `Drift`, without the name of the stack. */

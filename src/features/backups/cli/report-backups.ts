@@ -4,7 +4,7 @@ import type { ExaminedCluster } from "../../../cli/run/status/feature-status.ts"
 import { isAvailable } from "../../../cli/summary/stack-summary.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { clusterTimeMs } from "../../../model/cluster-time.ts";
-import { coverageAt } from "../operations/data/coverage.ts";
+import { readCoverage } from "../operations/data/coverage.ts";
 import { ownJobAccount } from "../operations/kept-snapshots.ts";
 import { backupStatus, backupWarning } from "./backup-status.ts";
 import { dataStatus, listedItems, objectStatus } from "./data-status.ts";
@@ -18,9 +18,15 @@ export async function reportSnapshots({ run, summary, store }: ExaminedCluster):
   if (warning) run.outcome.warnings.push(warning);
 }
 
-export async function reportDataBackups({ run, clusterState, summary, store }: ExaminedCluster): Promise<void> {
+export async function reportDataBackups({
+  run,
+  clusterState,
+  summary,
+  store,
+  answers,
+}: ExaminedCluster): Promise<void> {
   const listed = store && listedItems(run.stack, clusterState, store);
-  const coverage = isAvailable(summary) ? coverageAt(summary.kubeconfig) : undefined;
+  const coverage = isAvailable(summary) ? readCoverage(answers.kubectl) : undefined;
   const [data, saved] = await Promise.all([
     dataStatus(coverage, listed, clusterTimeMs()),
     isAvailable(summary) ? objectStatus(listed, summary.kubeconfig) : undefined,
