@@ -360,7 +360,10 @@ export const groups: Group[] = [
       "src/program/plan/guards/addons/shared-claims.ts",
       "src/program/plan/site-claims.ts",
     ],
-    tests: ["test/unit/program/plan/guards/addons/shared-claims.test.ts"],
+    tests: [
+      "test/unit/program/plan/guards/addons/claim-tables.test.ts",
+      "test/unit/program/plan/guards/addons/shared-claims.test.ts",
+    ],
   },
   {
     name: "folders of add-ons",
@@ -370,7 +373,10 @@ export const groups: Group[] = [
       "src/program/plan/guards/storage/addon-folders.ts",
       "src/program/plan/guards/storage/misplaced-folders.ts",
     ],
-    tests: ["test/unit/program/plan/guards/storage/addon-folders.test.ts"],
+    tests: [
+      "test/unit/program/plan/guards/storage/folder-tables.test.ts",
+      "test/unit/program/plan/guards/storage/addon-folders.test.ts",
+    ],
   },
   {
     name: "settings that machines and data depend on",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../src/config/load.ts";
+import { appsLayoutHazards } from "../../../../../src/features/downstream/guards/apps-layout.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { objectsIn } from "../../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
@@ -11,7 +12,29 @@ import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { fleet } from "../../../../support/fleet.ts";
 import { platformConfig } from "../../../../support/platform.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
+import { table } from "../../../../support/tables.ts";
 import { deploy } from "../../../program/plan/images/site.ts";
+
+describe("the kustomization of a cluster's folder", () => {
+  const downstream = { apps: "push", appsLayout: "workloads", clusters: { media: {} } };
+  const spec = { files: [{ path: "clusters/media/kustomization.yaml" }] };
+  const generator = { metadata: { name: "downstream-apps" }, spec };
+  const application = { metadata: { name: "media-apps" }, status: { sourceType: "Kustomize" } };
+  const live = { applications: async () => known([application]) };
+  table(
+    "would be ignored",
+    async ([config, inGit]) => {
+      const { value } = await appsLayoutHazards({ config }, { resources: StoredResources.none }, live, inGit);
+      return value.map(({ problem }) => problem.path);
+    },
+    [
+      ["after a single Application", [{ downstream }, [generator]], ["downstream.appsLayout"]],
+      ["also beside a Helm release", [{ downstream }, [{ name: "cilium" }, generator]], ["downstream.appsLayout"]],
+      ["not if only another object names it", [{ downstream }, [{ metadata: { name: "mine" }, spec }]], []],
+      ["not without downstream clusters", [{}, [generator]], []],
+    ],
+  );
+});
 
 for (const apps of ["push", "agent"]) {
   describe(`a switch to an Application for each workload, with apps: ${apps}`, () => {

@@ -4,7 +4,10 @@ import {
   unprovenSettingWarnings,
 } from "../../../../../../src/addons/plan/fixed-settings.ts";
 import { catalogue } from "../../../../../../src/catalogue/index.ts";
-import { downstreamDataProblems } from "../../../../../../src/features/downstream/guards/fixed-settings.ts";
+import {
+  downstreamDataProblems,
+  downstreamDataWarnings,
+} from "../../../../../../src/features/downstream/guards/fixed-settings.ts";
 import { types } from "../../../../../../src/model/resource-types.ts";
 import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { urnOf } from "../../../../../../src/model/urn.ts";
@@ -103,6 +106,12 @@ describe("a deployed cluster", () => {
         /^id=50: .*\[102\]/,
       ],
       ["no ID in an address that the user has chosen", { nodes: { box: { address: "fd00:102::51" } } }, []],
+      ["no ID in the middle of an address", { ...derived, nodes: { box: { address: "2001:fd00:102::51" } } }, []],
+      [
+        "the role of bare metal without a known address",
+        { ...derived, nodes: { box: { role: "controlplane", address: undefined } } },
+        /^metal\[0\].role=worker: .* exchange the node for another control plane/,
+      ],
       ["no ID in an address of another form", { ...derived, nodes: { box: { address: "10.0.0.51" } } }, []],
       [
         "its bridge",
@@ -174,6 +183,11 @@ describe("a deployed cluster", () => {
         { nodes: { xwk01: null, box: { isMetal: undefined, address: addressOf("xwk01") } } },
         /first deploy the new address of box, then add xwk01$/,
       ],
+      [
+        "the address of a control plane until it is exchanged",
+        { nodes: former("xwk01", { vmId: 777, role: "controlplane" }) },
+        /exchange old for another control plane .*, then add xwk01$/,
+      ],
       ["working with a new node", { nodes: { xwk02: null } }, []],
     ],
   );
@@ -189,6 +203,12 @@ describe("a deployed cluster", () => {
         "that leaves the stack file",
         [[...media, downstream("TenantCluster", "media")]],
         /^downstream.clusters.media=: [^\n]*`allowDataLoss: \[downstream\/media\]`$/,
+      ],
+      ["of Cluster API alone", [media], /^downstream.clusters.media=/],
+      [
+        "of a management cluster with a longer name",
+        [[urn("sol-cluster-media", types.downstreamClusters, "kubernetes:cluster.x-k8s.io/v1beta2:Cluster")]],
+        /^downstream.clusters.media=/,
       ],
       ["of a tenant", [[downstream("TenantCluster", "a-cluster-b")]], /^downstream.clusters.a-cluster-b=/],
       ["that stays", [media, { downstream: { clusters: { media: {} } } }], []],
@@ -380,6 +400,53 @@ describe("the data of a deployed add-on", () => {
       ["not in each that differs", { a: "/old", b: "/old" }, ["a", "b"]],
     ],
   );
+
+  const managedFields = [{ manager: "kubectl-edit", fieldsV1: { "f:spec": {} } }];
+  const resource = { kind: "HelmRelease", metadata: { name: "openebs", namespace: "flux", managedFields } };
+  const edited = (leaf: string) => ({ chartOf: () => ({ delivery: "direct", values: folder(leaf), resource }) });
+  table("needs a warning", (state) => unprovenSettingWarnings(openebs, deployedAddon(state, "openebs")), [
+    [
+      "if another tool has set the planned folder",
+      edited("/new"),
+      /has set this value in the HelmRelease flux\/openebs;/,
+    ],
+    ["not if it has set another one, which is refused", edited("/old"), []],
+    ["not if the record proves it", { ...edited("/new"), ...recorded("/new") }, []],
+  ]);
+
+  /** Returns a state in which Sveltos delivers the add-on to the cluster `a`. */
+  function deliveredWith(...objects: object[]) {
+    const labels = { cluster: "a" };
+    const spec = { clusterSelector: { matchLabels: labels }, helmCharts: [{ chartVersion: "4.3.0" }] };
+    const type = "kubernetes:core/v1:Object";
+    const resources = [
+      { kind: "Cluster", metadata: { name: "a", labels } },
+      { kind: "ClusterProfile", metadata: { name: "a-openebs" }, spec },
+      ...objects,
+    ].map((outputs, index) => ({ urn: urn(`${index}`, types.downstreamClusters, type), type, outputs }));
+    return { resources: StoredResources.of(resources) };
+  }
+  const valuesBy = (manager: string) => ({
+    kind: "ConfigMap",
+    metadata: { name: "a-openebs-values", namespace: "a", managedFields: [{ manager, fieldsV1: { "f:data": {} } }] },
+    data: { "values.yaml": JSON.stringify(folder("/new")) },
+  });
+  table(
+    "needs a warning in a downstream cluster",
+    (objects) => downstreamDataWarnings(deliveredWith(...objects), planned),
+    [
+      [
+        "if another tool has set the folder",
+        [valuesBy("kubectl-edit")],
+        /^cluster a: \S+ another tool has set this value/,
+      ],
+      ["not if Pulumi has", [valuesBy("pulumi-kubernetes")], []],
+      ["not without its values", [], []],
+    ],
+  );
+  table("has no problem", (config) => downstreamDataProblems(withRecords({}), config, { addons: {} }), [
+    ["without downstream clusters", {}, []],
+  ]);
 
   table("needs no warning", (state) => unprovenSettingWarnings(openebs, deployedAddon(state, "openebs")), [
     ["with its record", recorded("/new"), []],

@@ -3,7 +3,11 @@ import { newestDefaults } from "../../../../../../src/config/defaults.ts";
 import { overridesIn } from "../../../../../../src/config/overrides.ts";
 import { StoredResources } from "../../../../../../src/model/stored-resources.ts";
 import { decisionsProblem } from "../../../../../../src/program/plan/guards/open-decisions.ts";
-import { renderedLeakDecisions } from "../../../../../../src/program/plan/guards/upgrades/known-leaks.ts";
+import {
+  leakRisks,
+  renderedLeakDecisions,
+  waitsForVersions,
+} from "../../../../../../src/program/plan/guards/upgrades/known-leaks.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { answerDecisions } from "../../../../../support/decisions.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
@@ -43,6 +47,22 @@ describe("a version with a known leak", () => {
     const asks = (delivery: string) =>
       renderedLeakDecisions({ ...plan, addons: plan.addons.map((addon) => ({ ...addon, delivery })) }).length;
     assert.deepEqual([asks("direct"), asks("flux")], [0, 1]);
+  });
+
+  it("is described without a state", () => {
+    assert.deepEqual(leakRisks(site.plan("a")), [
+      "image seaweedfs: version 4.18 allows the user of one bucket to read the other buckets",
+    ]);
+  });
+
+  it("can still change while the cluster waits for a release or for one chart", () => {
+    const plan = site.plan("a");
+    const waits = (facts: object, config = {}) =>
+      waitsForVersions({ ...plan, facts: { ...plan.facts, ...facts }, config: { ...plan.config, ...config } });
+    const release = { ...plan.facts.release, imageTags: { seaweedfs: "4.17" } };
+    assert.equal(waits({}), false);
+    assert.equal(waits({ release }, { after: "b" }), true);
+    assert.equal(waits({ heldCharts: { openebs: "4.3.0" } }), true);
   });
 
   it("can be accepted, as an override", () => {
