@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { ResourceTransform } from "./transforms.ts";
 
-/** Options that could replace or forget parts of a cluster. A run that has one says why it cannot work. */
+/** Resource options that Orrery refuses, because they could replace a cluster or leave parts of it behind. */
 export type UnsupportedOption = "retainOnDelete" | "deletedWith" | "replaceWith" | "replacementTrigger" | "id" | "urn";
 
 /**

@@ -58,7 +58,8 @@ export class Network extends pulumi.ComponentResource {
 
   /**
    * Waits until the firewall allows access to the nodes.
-   * @throws pulumi.RunError if the security group lacks rules: the provider adopts an existing group without creating them
+   * @throws pulumi.RunError if the security group lacks rules, because Pulumi's Proxmox VE provider has adopted an
+   * existing group without writing them
    * @internal
    */
   async requireRules(): Promise<void> {
@@ -77,7 +78,7 @@ export class Network extends pulumi.ComponentResource {
   private createVnet(name: string, { addresses, shared, proxmox }: NetworkArgs): pulumi.Resource[] {
     const zone = shared.sdn?.zone;
     const plan = zone ? planSdn(addresses, zone) : undefined;
-    // Create this even if no VNet is planned, because deleting a VNet that is still in the state needs its hooks.
+    // Create `SdnResources` even if no VNet is planned: Pulumi needs its hooks to delete a VNet that is in the state.
     const resources = new SdnResources(proxmox, [zone ?? [], proxmox.controller ?? []].flat());
     if (!plan) return [];
     const finalizer = resources.finalizer(`${name}-sdn-finalizer`, {}, { parent: this });

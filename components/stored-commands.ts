@@ -7,9 +7,9 @@ const header = "// Written by Orrery: a command in the Pulumi state runs this fi
 
 /**
  * Writes the files that commands in the state run, such as `node components/talos-cluster/lifecycle/bootstrap.ts`, to a
- * project's folder. Each only imports the compiled file of the package, and Git ignores it. The commands are therefore
- * the same in a fork of Orrery and in a project that installs the package. Does nothing in Orrery's repository, which
- * has the sources in these places.
+ * project's folder. Each is a Git-ignored stub that imports the compiled file from the package. The state thus has the
+ * same commands whether a site forks Orrery or installs its npm package. Does nothing in Orrery's repository, which has
+ * the sources in these places.
  * @param compiled folder `components` of the package
  */
 export function writeStoredCommands(project: string, compiled: string = import.meta.dirname): void {

@@ -111,8 +111,8 @@ export class TalosImage extends pulumi.ComponentResource {
     const exists = (location: string) => args.records?.exists(`${name}-${location}`) === true;
     const locations = imageLocations(args.proxmox, args.groups);
     const former = formerLocations(args.proxmox, locations, exists, args.groups);
-    // Only skip offline hosts if `records` can tell which files the state has. Pulumi would delete a stored file that
-    // is left out.
+    // Only skip offline hosts if `records` can tell which files the state has, because Pulumi deletes a resource that
+    // the program no longer registers.
     const reachable = args.records ? reachableLocations(args.proxmox, locations, exists) : locations;
     const plan = { ...image, locations: [...reachable, ...former] };
     if (source.source === "factory") {
@@ -137,9 +137,9 @@ export class TalosImage extends pulumi.ComponentResource {
       const exists = registered?.made ?? resource.id;
       made.push(exists);
       const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
-      // Decide when to add the installer's digest. It is only known once the installer exists, but a preview cannot
-      // wait for that: it needs the configurations of an upgrade, and the SDK calls no provider function whose
-      // arguments depend on a new resource.
+      // The installer's digest is only known once the installer exists, so an update waits for that. A preview doesn't
+      // wait for a new installer unless it saves a plan: it needs the machine configurations to show an upgrade, and
+      // the SDK calls no provider function whose arguments depend on a new resource.
       const isStored = records?.isOffline() && records.exists(imageResourceOf(release, child).name);
       const isEarly = !records || (records.isOffline() && !isStored && !savesPlan());
       const pinned = isEarly ? pin() : (isStored ? resource.urn : exists).apply(pin);
@@ -153,7 +153,9 @@ export class TalosImage extends pulumi.ComponentResource {
     return { of, made };
   }
 
-  /** Registers the schematic with the factory, and compares the returned ID with the one that all names contain. */
+  /**
+   * Registers the schematic with the factory, and fails if it returns another ID than `id`, which the image names use.
+   */
   private register(name: string, release: Release, schematic: Schematic, id: string) {
     const resource = new SchematicResource(
       imageResourceOf(release, name).name,

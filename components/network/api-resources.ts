@@ -52,7 +52,7 @@ export class ApiResources<T> {
   private readonly hooks: pulumi.ResourceHookBinding;
   private readonly resources = new Map<string, { resource: pulumi.Resource; repairs: Promise<string> }>();
 
-  /** @param kind name of the hooks, which the state stores */
+  /** @param kind prefix of the hooks' names. The state refers to them, so it must not change */
   constructor(kind: string, context: ApiContext, plan: Planner<T>) {
     this.context = context;
     this.plan = plan;
@@ -88,6 +88,7 @@ export class ApiResources<T> {
     return settingsIn<T>(this.outputs(name));
   }
 
+  /** Registers the `Command` that stores one object's settings. Its hooks create, update and delete the object. */
   add(name: string, settings: T, { parent, dependsOn }: pulumi.CustomResourceOptions = {}): Command {
     const repairs = this.countRepairs(name, settings);
     const environment = { ORRERY_SETTINGS: JSON.stringify(settings), ORRERY_REPAIRS: repairs };
@@ -97,7 +98,7 @@ export class ApiResources<T> {
     return resource;
   }
 
-  /** Returns how often drift was repaired for a resource from {@link add}, including this run. */
+  /** Returns how many runs, including this one, have reverted a manual change to the object of a resource. */
   repairsOf(name: string): Promise<string> | undefined {
     return this.resources.get(name)?.repairs;
   }

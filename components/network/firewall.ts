@@ -7,7 +7,7 @@ import { familyOf } from "../../src/model/ranges.ts";
 import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 import { hasRule, isSameRule, type Rule } from "../../src/proxmox/firewall/rules.ts";
 
-/** A rule of Proxmox. `source` and `dest` can only contain one address family. */
+/** A Proxmox VE firewall rule. `source` and `dest` can only contain one address family. */
 export interface FirewallRule {
   type: "in";
   action: "ACCEPT";
@@ -87,8 +87,8 @@ export function securityGroup(plan: AddressPlan, managementRanges: string[], nod
 }
 
 /**
- * Returns why the security group cannot be created; undefined if it can. Pulumi's Proxmox VE provider would adopt
- * another group with its name, replace its rules in the next run, and delete it with the cluster.
+ * Returns why the security group cannot be created; undefined if it can. Pulumi's Proxmox VE provider would adopt an
+ * administrator's group of the same name, overwrite that group's rules in the next run, and delete it with the cluster.
  */
 export async function foreignGroup(
   api: Pick<ProxmoxApi, "call">,
@@ -101,7 +101,7 @@ export async function foreignGroup(
 
 /**
  * Returns the error for a security group that has the name of Orrery's, but belongs to an administrator.
- * @param isStored whether the state has Orrery's own group, whose name the other one has taken
+ * @param isStored whether the state still lists a group of this name that Orrery created
  */
 export function foreignGroupText(name: string, comment: string, isStored: boolean): string {
   const hint = isStored ? `, then run ${upWithRefresh()}` : ", or use another cluster ID";
@@ -110,8 +110,8 @@ export function foreignGroupText(name: string, comment: string, isStored: boolea
 
 /**
  * Guesses whether Orrery wrote a rule in the state for addresses that have since changed. This is for states that do
- * not yet list which rules are Orrery's. If the planned rule of that kind is stored too, the rule counts as an
- * administrator's copy, which a refresh has stored.
+ * not yet list which rules are Orrery's. If the state also has the planned rule of the same kind, `rule` counts as an
+ * administrator's copy that a refresh has picked up.
  */
 export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: readonly Rule[]): boolean {
   const isIpv6 = ({ source = "", dest = "" }: Rule) => `${source}${dest}`.includes(":");
@@ -119,7 +119,7 @@ export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: reado
   return hasOwnKind(rule) && !planned.some((each) => isOriginal(each) && hasRule(stored, each));
 }
 
-/** Returns whether Orrery writes such a rule for some addresses. */
+/** Returns whether a rule equals one of Orrery's `kinds`, apart from its addresses. */
 export function hasOwnKind(rule: Rule): boolean {
   return hasRule(Object.values(kinds).map(accept), kindOf(rule));
 }

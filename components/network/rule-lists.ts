@@ -1,8 +1,8 @@
 /**
  * Keeps the firewall rules that administrators add to a cluster's security group and to its VMs. Pulumi's Proxmox VE
  * provider treats a whole rule list as its own: an update deletes all other rules, and a deletion removes whichever
- * rules are at the positions in the state. So the provider may only update lists without other rules, and may never
- * delete a list.
+ * rules are at the positions in the state. So the provider may only update a list that has nothing but Orrery's rules,
+ * and may never delete a list. Orrery makes all other changes through the REST API.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go.
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -53,8 +53,8 @@ const parallelReads = 8;
 const frozen = { group: ["rules", "comment"], vm: ["rules", "nodeName"] };
 
 /**
- * Manages the firewall rules of security groups and VMs, and keeps those that administrators add. Create it in every
- * run: Pulumi needs its hooks to delete a list that is no longer planned.
+ * Registers the resources for the rule lists of a cluster's security groups and VMs. Create an instance in every run:
+ * Pulumi needs its hooks to delete a list that is no longer planned.
  */
 export class RuleLists implements RuleKeeper {
   private readonly context: ApiContext;
@@ -90,6 +90,7 @@ export class RuleLists implements RuleKeeper {
     this.kept = await listsToKeep(unplanned, this.found, this.isOwnReference);
   }
 
+  /** Registers the resources that write a list, as `writerOf` decides, and returns those that its users wait for. */
   register(name: string, create: CreateList, opts: Options): pulumi.Resource[] {
     const list = this.lists.get(name);
     if (!list) return [create(opts)];
@@ -100,8 +101,8 @@ export class RuleLists implements RuleKeeper {
     if (found && writer !== "provider") warnAboutDoubtfulRules(list, found);
     const kind = kindOf(list);
     const own = { ...this.common, ignoreChanges: writer === "provider" ? [] : frozen[kind] };
-    // Don't create the provider's resource for a VM that already has other rules. The provider would refuse that,
-    // although it adopts a security group.
+    // Don't create the provider's resource for a VM that already has an administrator's rules. The provider adopts an
+    // existing security group, but fails on existing rules of a VM.
     const isUsed = writer !== "api" || kind === "group" || list.stored !== undefined;
     const resource = isUsed ? create(pulumi.mergeOptions(opts, own)) : undefined;
     const isCompared = writer === "provider" && (observed?.isKnown || !list.stored);
@@ -114,12 +115,13 @@ export class RuleLists implements RuleKeeper {
     const after = { parent: opts.parent, dependsOn: resource ?? opts.dependsOn };
     const changes = this.resources.add(settingsResourceName(name), settings, after);
     this.writers.set(name, [changes]);
-    // Let nothing depend on a resource that is new in a deployed stack. A destroy or an `up --target` skips it, and
-    // would then skip the deployed resources that depend on it.
+    // Let nothing depend on a resource that is new in a deployed stack. A destroy or an `up --target` skips new
+    // resources, and would then also skip their deployed dependents.
     const isAdded = !list.handedOver && !(kind === "vm" ? isEnabling : !this.context.deployed.has("deletion-guard"));
     return isAdded ? registered : [...registered, changes];
   }
 
+  /** Registers a list that is no longer planned once more, if the provider must not delete it (see `listsToKeep`). */
   keep(name: string, create: CreateList, opts: Options): pulumi.Resource[] {
     const list = this.lists.get(name);
     if (!list || !this.kept.includes(name)) return [];
@@ -129,7 +131,7 @@ export class RuleLists implements RuleKeeper {
     return [create(pulumi.mergeOptions(opts, { ...this.common, ignoreChanges: frozen[kindOf(list)] }))];
   }
 
-  /** Returns the resources after which a list has its rules; undefined if the provider writes them. */
+  /** Returns the resources to wait for until a list has its rules; undefined if the provider writes them. */
   writersOf(name: string): pulumi.Resource[] | undefined {
     return this.writers.get(name);
   }
@@ -144,7 +146,8 @@ export class RuleLists implements RuleKeeper {
   }
 
   private record(name: string, list: RuleList, found: FoundList | undefined, written?: pulumi.Output<unknown>): void {
-    // A new record changes no resource, so tell `orrery up` not to end after its preview.
+    // Recording Orrery's rules for the first time changes no resource, so tell `orrery up` not to end after its
+    // preview.
     if (list.stored && !list.record) sendReport({ kind: "outdated-records" });
     const known = recordOf(list, found);
     const record = written?.apply((rules) => (rules ? recordOf(list, found, providerRules({ rules })) : known));

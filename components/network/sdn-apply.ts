@@ -23,7 +23,10 @@ export interface Bridge {
 
 const reloadSeconds = 120;
 
-/** Plans the check that every host has the bridge of a VNet. The check applies the SDN again if one has not. */
+/**
+ * Plans the check that every host has the bridge of a VNet. If a host lacks it, the check applies the SDN again.
+ * @param own names of Orrery's zone and controller. Pending changes to other objects block that second apply
+ */
 export async function planBridge(
   api: Api,
   own: readonly string[],

@@ -18,6 +18,10 @@ type Listed = Record<string, unknown>;
 /** The API parameters that distinguish Orrery's zone or VNet from another object with the same name. */
 const marks = { zone: ["controller", "vrf-vxlan"], vnet: ["zone", "tag"] };
 
+/**
+ * Plans the API requests that turn the `deployed` zone or VNet into the `wanted` one. It refuses to change an object of
+ * the same name that Orrery did not create.
+ */
 export async function planSdnObject(
   api: Pick<ProxmoxApi, "call">,
   wanted: SdnObject | undefined,
@@ -76,10 +80,10 @@ export function listSubnets(api: Pick<ProxmoxApi, "call">, vnet: string): Promis
 }
 
 /**
- * Plans the deletion of a subnet, if it is in Orrery's VNet. Pulumi's Proxmox VE provider would delete it by its ID,
- * which only has the zone and the range, and Proxmox VE does not compare the VNet.
+ * Plans the deletion of a subnet, if it is in Orrery's VNet. Pulumi's Proxmox VE provider could delete another VNet's
+ * subnet instead, because Proxmox VE finds a subnet by an ID that only has the zone and the range.
  * Source: github.com/proxmox/pve-network, src/PVE/API2/Network/SDN/Subnets.pm (`delete`).
- * @param vnets the deployed and the planned ones
+ * @param vnets Orrery's deployed and planned VNets
  */
 export async function planSubnetRemoval(
   api: Pick<ProxmoxApi, "call">,

@@ -17,8 +17,9 @@ type Options = pulumi.CustomResourceOptions;
 
 /**
  * Registers a stack's resources in the software-defined network (SDN) of Proxmox VE. Zones and VNets are created
- * through the REST API, because version 8.3.0 of Pulumi's Proxmox VE provider panics when it creates or reads one. The
- * provider keeps managing those that it has created earlier.
+ * through the REST API, because version 8.3.0 of Pulumi's Proxmox VE provider panics when it creates or reads one.
+ * Zones and VNets that the provider created in earlier runs stay with the provider. Every SDN change is pending until
+ * an `Applier` resource applies it on all hosts.
  * Source: github.com/muhlba91/pulumi-proxmoxve, v8.3.0: provider/resources.go (`resourceComputeIDOverride`).
  */
 export class SdnResources {
@@ -30,7 +31,7 @@ export class SdnResources {
   /** The deployed and the planned VNets. */
   private readonly vnets: SdnObject[] = [];
 
-  /** @param names of the zone and the controller in the stack file */
+  /** @param names the zone and the controller in the stack file. Pending changes to other objects block an apply */
   constructor(context: ApiContext, names: readonly string[]) {
     const { api } = context;
     const own = [...names, ...deployedNames(context)];
@@ -50,14 +51,19 @@ export class SdnResources {
     this.guards = [refusalHook("pending-sdn", "pending-sdn-changes", () => foreignChanges(api, own))];
   }
 
-  /** Registers the resource that applies the SDN after the objects that depend on it were deleted. */
+  /**
+   * Registers an `Applier` that applies the SDN when Pulumi deletes it. Make zones, VNets and subnets depend on it, so
+   * that Pulumi deletes them first and their deletion takes effect.
+   */
   finalizer(name: string, args: { onDestroy?: true }, opts: Options): Applier {
     return new Applier(name, { onCreate: false, ...args }, { ...opts, hooks: { beforeDelete: this.guards } });
   }
 
   /**
-   * Registers the resource that applies the SDN. It has no inputs from the objects, and is replaced if they change.
-   * @param object name of the zone's or VNet's resource, whose repair must be applied too
+   * Registers an `Applier` that applies the SDN when Pulumi creates it. A new `hash` of the objects' settings replaces
+   * the `Applier`, which applies the SDN again.
+   * @param object name of the zone's or VNet's resource. When a run reverts a manual change to that object, the SDN is
+   * applied again too
    */
   applier(name: string, args: { onCreate?: true }, { hash, object }: { hash: string; object: string }, opts: Options) {
     const repairs = this.objects.repairsOf(object);
@@ -91,20 +97,20 @@ export class SdnResources {
     return new Subnet(name, args, { ...opts, ...this.subnetOptions, deleteBeforeReplace: true });
   }
 
-  /** Registers the check that all hosts have the bridge of an applied VNet. @returns the resource that its users wait for */
+  /** Registers the check that all hosts have a VNet's bridge, and returns the resource that VMs must wait for. */
   bridge(name: string, bridge: Bridge, applier: Applier, { parent }: Options): pulumi.Resource {
     const check = this.bridges.add(name, bridge, { parent, dependsOn: applier });
     // If the check is new in a deployed stack, let others wait for the applier instead. A destroy or an `up --target`
-    // skips a new resource, and would then skip the deployed resources that depend on it.
+    // skips new resources, and would then also skip their deployed dependents.
     const isAdded = this.context.deployed.has("deletion-guard") && !this.context.deployed.has(name);
     return isAdded ? applier : check;
   }
 }
 
 /**
- * Refuses to delete the resource that checks a bridge while guests still use the bridge. Pulumi deletes this resource
- * after Orrery's VMs, and before the subnets and the VNet. A preview would still find Orrery's VMs, so it skips this
- * check and reports the guard that runs before the first change instead.
+ * Stops the deletion of a VNet that guests still use. It runs when Pulumi deletes the bridge check, which is after
+ * Orrery's VMs and before the subnets and the VNet. In a preview, Orrery's VMs still exist, so this does nothing, and a
+ * separate guard reports the other guests.
  */
 async function planDisconnection(
   { api, state }: ApiContext,
@@ -114,7 +120,8 @@ async function planDisconnection(
   if (isPreview) return { changes: [] };
   const stored = storedSdn(state);
   const vnets = [...stored.vnets.values()].filter(({ id }) => id === bridge?.vnet);
-  // Ignore the guests that the user's own code has in this stack, because Pulumi can delete them later in this run.
+  // Ignore the VMs and containers that the user's program has created in this stack, because Pulumi can delete them
+  // later in this run.
   const isOrrerys = (urn: string) => [types.talosCluster, types.downstreamClusters].some((type) => isPartOf(urn, type));
   const later = storedGuestIds(state, (urn) => !isOrrerys(urn));
   return { changes: [], refusal: await usedVnetsProblem(api, vnets, stored, ({ vmId }) => later.includes(vmId)) };

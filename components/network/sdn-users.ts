@@ -1,7 +1,7 @@
 /**
  * Finds the guests, subnets, VNets and zones of other owners that depend on Orrery's SDN objects. Proxmox VE deletes a
- * VNet even while guests use it. It does refuse to delete the parent of another object, but by then Orrery has deleted
- * everything else.
+ * VNet even while guests use it. It does refuse to delete a VNet with subnets, a zone with VNets or a controller in
+ * use, but that error would only come after Orrery has deleted everything else.
  * Source: github.com/proxmox/pve-network, src/PVE/Network/SDN (`on_delete_hook` of each plugin).
  */
 
@@ -66,7 +66,10 @@ export async function usedVnetsProblem(
   }
 }
 
-/** Returns the guests whose hosts have the VNets. A zone without a list of hosts is on all of them. */
+/**
+ * Returns the guests on hosts that are in the zone of one of the VNets. A zone without a list of hosts is on all of
+ * them.
+ */
 async function inZonesOf<G extends ListedGuest>(api: Client, vnets: readonly SdnObject[], guests: G[]): Promise<G[]> {
   if (guests.length === 0) return [];
   const zones = await api.call<{ zone: string; nodes?: string }[]>("GET", "/cluster/sdn/zones");
@@ -95,7 +98,7 @@ export async function usedZoneProblem(
 
 /**
  * Returns why hosts must not leave the zone; undefined if they can. A host that is offline can always leave, because it
- * can be lost for good.
+ * might never come back.
  */
 export async function leavingHostsProblem(api: Client, zone: SdnObject, hosts: readonly string[]) {
   const vnets = await vnetsIn(api, zone);

@@ -4,12 +4,12 @@ import type { AddressPlan, Family } from "../../src/model/facts.ts";
 import { familyOf, nthAddress, parseRange } from "../../src/model/ranges.ts";
 import { sha256 } from "../../src/util/checksums.ts";
 
-/** Last group of the gateway's address in a /64, as in the node subnets: `fffe`. */
+/** The gateway in a public /64 has the address `<prefix>::fffe`, as in the node subnets. */
 const gatewayNumber = 0xfffe;
 
 /**
- * Returns a subnet with public addresses. Nodes use their address in it as the source of external traffic, so the hosts
- * or the router of the VLAN need a route back. It needs no NAT.
+ * Returns a subnet with public addresses. Nodes send external traffic from these addresses without NAT, so the Proxmox
+ * hosts or the VLAN's router need a route back to the subnet.
  */
 export function globalSubnet(cidr: string, index: number) {
   const gateway = nthAddress(parseRange(cidr), gatewayNumber);

@@ -6,7 +6,7 @@ export interface RouterConfiguration {
   vyos: string;
   /** FRR configuration; in mode `sdn` it is for `/etc/frr/frr.conf.local` on the Proxmox hosts. */
   frr: string;
-  /** Shell script for each Proxmox host, which contains `frr`; only in mode `sdn`. */
+  /** Shell script to run on each Proxmox host. It includes the configuration in `frr`. Only in mode `sdn`. */
   hosts?: string;
 }
 

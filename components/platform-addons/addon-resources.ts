@@ -67,8 +67,7 @@ export class AddonResources {
 
   createNamespaces(): void {
     for (const { name, labels } of namespacesOf(this.args.addons)) {
-      // Give namespaces their guarding hooks, because deleting one deletes everything in it, including objects from
-      // Git.
+      // The hooks can refuse to delete a namespace, because that deletes everything in it, including objects from Git.
       const waits = this.args.waits?.filter(({ namespace }) => namespace === name) ?? [];
       const opts = { ...this.opts, ...withWaits({ hooks: this.hooks.namespaces }, waits, this.kubernetes) };
       const resource = `${this.name}-namespace-${name}`;
@@ -81,7 +80,7 @@ export class AddonResources {
 
   /**
    * Registers an existing namespace that the stack must neither change nor delete. It applies only the name.
-   * @param owned name of its resource if the stack has owned it until now
+   * @param owned the Pulumi name that the namespace has if the stack has owned it until now; it becomes an alias
    */
   private useNamespace(name: string, owned: string): Namespace {
     // Pulumi shows no change for a new name and new options, so tell `orrery up` not to end after its preview.
@@ -114,8 +113,8 @@ export class AddonResources {
     const before = addon.after.flatMap((name) => [...this.resourcesOf(name), ...(name === "cilium" ? nodes : [])]);
     const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
     if (addon.fromGit) {
-      // Later add-ons only inherit this one's dependencies. Pulumi can't detect when an add-on from Git is ready, and
-      // none of the add-ons that Pulumi applies depend on it.
+      // Pulumi can't detect when an add-on from Git is ready, so later add-ons wait for its dependencies instead.
+      // Planning ensures that no add-on that Pulumi applies needs one from Git.
       this.applied.set(addon.name, before);
       return;
     }
@@ -164,8 +163,8 @@ export class AddonResources {
 
   /**
    * Makes Spegel wait for the last node, because Talos deletes Spegel's files when a node gets other registry mirrors,
-   * and Spegel's pods must then restart. The state doesn't record this order, because the Helm release must outlive a
-   * node.
+   * and Spegel's pods must then restart. The wait resolves to the Kubernetes provider, so the state gets no dependency
+   * on a node: the Helm release must outlive any node.
    */
   private afterNodes({ name }: AddonPlan): Dependency[] {
     return name === "spegel" ? [whenRegistered(this.args.configurations).then(() => this.kubernetes)] : [];
@@ -197,8 +196,8 @@ export class AddonResources {
       ...this.opts,
       dependsOn: this.inNamespace(namespace),
       hooks: this.hooks.secrets,
-      // The alias is the name that this manifest had as an ordinary object of its add-on, before it referred to a
-      // secret key.
+      // A Secret in `manifests` gets another resource name once it uses `${secret:<name>}`. The alias is its name
+      // without such a reference.
       ...(secret.manifest && { aliases: [{ name: objectResourceName(this.name, addon, secret.manifest) }] }),
       // Keep a Secret with an encryption key, because with `existingSecrets` the cluster can have the only copy. If the
       // add-on is removed, the Secret is still deleted with its namespace.

@@ -21,7 +21,7 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom">
   configurations: pulumi.Resource[];
   /** Conditions for the installation of add-ons. @default none */
   waits?: readonly AddonWait[];
-  /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
+  /** Cilium's deployed address pools and BGP settings, which stay if the add-on is disabled. @default none */
   ciliumObjects?: readonly KubernetesObject[];
   /** New versions of charts, by add-on, which the state records before they are installed. @default none */
   startedCharts?: Readonly<Record<string, string>>;

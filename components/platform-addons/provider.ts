@@ -25,8 +25,8 @@ export function createProvider(
     // state if the API is unavailable during a refresh, and `skipUpdateUnreachable` skips changes silently. Unchanged
     // add-ons don't need the API, so an outage doesn't block the changes that repair it. Users can still enable
     // `deleteUnreachable` with its environment variable, which the provider's error suggests for a lost cluster.
-    // `skipUpdateUnreachable` is only set to override its variable, because a new input would update every deployed
-    // provider.
+    // `skipUpdateUnreachable: false` is only passed if that option's environment variable is set, because always
+    // passing it would update every deployed provider.
     ...(process.env.PULUMI_K8S_SKIP_UPDATE_UNREACHABLE ? { skipUpdateUnreachable: false } : {}),
   };
   return new Provider(`${name}-kubernetes`, args, opts);

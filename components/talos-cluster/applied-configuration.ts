@@ -21,12 +21,13 @@ interface Forms {
   /** The form that the node gets with a change. */
   next: RecordedForm;
   generate: (form: RecordedForm) => pulumi.Output<string>;
-  /** The configurations to try, by their hash, if the state does not name the node's form. */
+  /** Candidates to compare with the node's configuration hash, if the state does not name the node's form. */
   guesses: readonly Text[];
 }
 
 /**
- * Returns the configuration that a node has applied, with the form of its patches.
+ * Returns the configuration to send to a node. If the node's deployed form still generates the text that the node has,
+ * compared by hash, it keeps that form. Otherwise, the node changes anyway, and gets the form `next`.
  * @param before the node in the state of the stack; undefined for a new one
  */
 export function appliedConfiguration(

@@ -24,7 +24,7 @@ interface Inputs {
   hooks: NodeHooks;
 }
 
-/** Returns the resource of each node, by its name. */
+/** Registers a `ConfigurationApply` for each node, and returns them by node name. */
 export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Map<string, ConfigurationApply> {
   const { parent, deployed, config, correctsState } = cluster;
   const { secrets, configurations, vms, hooks } = inputs;
@@ -60,8 +60,8 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
     };
     const opts = {
       parent,
-      // Wrap the promise in a list. Otherwise `mergeOptions` turns it into outputs, and each of those searches all
-      // properties of all its resources, which is slow.
+      // Wrap the promise in a list. Otherwise Pulumi's `mergeOptions` turns it into outputs, which are slow because the
+      // SDK searches every property of the resources in them.
       dependsOn: asDependsOn([dependsOn(node)]),
       hooks: hooks.configuration,
       ...(vm ? { deletedWith: vm } : {}),
@@ -115,8 +115,8 @@ function orderOfRun(
   resourcesOf: ResourcesOf,
 ): Turns {
   const nodes = waves.flat();
-  // All VMs are created and changed before the first node is configured, so that a node only leaves the cluster for one
-  // reason at a time.
+  // All VMs are created and changed before the first node is configured, so that a VM restart and a configuration
+  // change never take nodes down at the same time.
   const predecessors = whenRegistered([...vms.values()])
     .then(() => hooks.vipHolder())
     .then((holder) => controlPlanePredecessors(nodes, deployed, holder));

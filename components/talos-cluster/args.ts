@@ -29,7 +29,7 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   netboot?: { nodes: readonly string[]; tinkerbell: Promise<pulumi.Resource[]> };
   /** State of the stack. */
   deployedStack: DeployedStack;
-  /** Whether the Orrery CLI corrects the state before it deploys. @default false */
+  /** Whether the Orrery CLI runs the program, and so repairs the state before the update. @default false */
   correctsState?: boolean;
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;
@@ -45,7 +45,7 @@ export interface ClusterContext extends TalosClusterArgs {
   parent: pulumi.Resource;
 }
 
-/** Returns the nodes that have a resource of a type. An offline node only has those that are in the state. */
+/** Returns the nodes that get a Pulumi resource of this type. An offline node only gets one that the state has. */
 export function nodesWith(type: string, { facts, deployed }: TalosClusterArgs): NodePlan[] {
   return facts.nodes.filter((node) => hasResource(node, type, deployed));
 }

@@ -32,8 +32,8 @@ export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured
     controlPlanes: members.map((node) => ({ name: node.name, address: addressOf(node) })),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
   };
-  // Count the runs that revert an interrupted upgrade. A new count updates the resource, so that Pulumi calls the
-  // `revert` hook, which a destroy never does.
+  // Count the runs that revert an interrupted upgrade. A new count makes Pulumi update this command and call its
+  // `revert` hook. A destroy updates nothing, so it never reverts.
   const reverts = (deployed.reverts ?? 0) + (revert ? 1 : 0);
   const before = revert
     ? withoutNetbooted(cluster, configured)

@@ -39,6 +39,7 @@ export function clusterRecord(
   const mayBegin = Promise.resolve(deployedStack.preflight?.whenPassed);
   const due = pulumi.output(hooks.revert ? bootstrap.urn : mayBegin.then(() => ""));
   const canaries = cluster.canaries && { nodes: cluster.canaries.nodes, release: cluster.canaries.release };
+  // Canaries are the nodes that are upgraded first. Until an upgrade is fully reverted, they count as unfinished.
   const touched = canaries ?? deployed.canaries;
   return {
     talosconfig,

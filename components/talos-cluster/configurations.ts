@@ -58,6 +58,7 @@ interface Configurations {
   forms: Map<string, AppliedConfiguration["record"]>;
 }
 
+/** Generates each node's Talos machine configuration from the cluster's secrets and the node's patches. */
 export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Configurations {
   const { image, metalInstallers, vmInstallers, secretKeys, facts, deployed } = args;
   const patchesIn = onceForEachForm((form) => clusterPatches({ ...args, ...form }));
@@ -136,9 +137,9 @@ function mockedConfiguration(patches: string[]): string {
 }
 
 /**
- * Returns the configuration that the provider generates for Talos 1.14, which a deployed node can still have. Its
- * quoting differs from `talosctl`'s. The result is empty if the provider rejects a newer setting. Only
- * `getConfiguration` lets us catch that error; `getConfigurationOutput` doesn't.
+ * Returns a Talos 1.14 configuration as Pulumi's Talos provider generates it, with other quoting than `talosctl`. A
+ * node that an earlier Orrery configured can still have this text. The result is empty if the provider rejects a newer
+ * setting. Only `getConfiguration` lets us catch that error; `getConfigurationOutput` doesn't.
  */
 function formerText(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
   const request = requestFor(facts, node, patches, secrets) as unknown as GetConfigurationArgs;

@@ -44,10 +44,11 @@ export function createKubeconfig(
 }
 
 /**
- * Returns credentials as a secret. In the month before they expire, a preview does not know the renewed ones, and every
- * add-on would appear to change. So a preview uses the current credentials, with the same dependency. A saved plan
- * therefore cannot contain a renewal. An unknown kubeconfig would not help: Pulumi then skips the Kubernetes provider's
- * `Check`, and the defaults that `Check` adds to each Helm release during `up` violate the plan.
+ * Returns credentials as a secret. In the month before they expire, `source` renews them. A preview does not know the
+ * `renewed` value, and would show every add-on as changed, so it uses the `current` one from the state. A plan from
+ * `--save-plan` therefore cannot contain a renewal. Leaving the kubeconfig unknown would not fix that: Pulumi then
+ * skips the Kubernetes provider's `Check`, and the defaults that `Check` adds to each Helm release during `up` violate
+ * the plan.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/provider_plugin.go (`Check`).
  */
 export function knownCredentials(

@@ -8,10 +8,11 @@ interface Frozen {
 }
 
 /**
- * Returns the inputs and options that keep an offline node's configuration unchanged. The state can lack the write-only
- * inputs, which only the Orrery CLI repairs (`completeFrozenInputs`). The CLI's preview passes an unknown configuration
- * instead, which doesn't count as a change. An update can't do that, so a preview with plain Pulumi must fail just as
- * its update would.
+ * Returns the inputs and options that keep an offline node's configuration unchanged. Pulumi then takes the inputs from
+ * the state, but after a refresh or an import, the write-only ones are missing there and the Talos provider fails. The
+ * Orrery CLI (`correctsState`) adds them before an update, so its preview avoids that error with an unknown
+ * configuration, which doesn't count as a change. Plain Pulumi adds nothing, so its preview must fail just as its
+ * update would.
  * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0:
  * pkg/talos/talos_machine_configuration_apply_resource.go
  * (`ModifyPlan`).

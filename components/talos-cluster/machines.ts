@@ -17,8 +17,8 @@ interface Machines {
 
 /**
  * Creates a VM for each node that isn't bare metal.
- * @param forms the version of each node's configuration patches. These are the last values that the component's outputs
- * wait for
+ * @param forms the version of each node's configuration patches. Only used to wait: once they resolve, the outputs of
+ * `TalosCluster` can be stored
  */
 export function createMachines(
   cluster: ClusterContext,
@@ -57,8 +57,8 @@ export function createMachines(
 }
 
 /**
- * Delays the creation of a VM that replaces a lost VM until the component has stored in its outputs that the VM may be
- * replaced. Otherwise, after a killed run, the next run would mistake the new VM for a clone.
+ * Delays the creation of a VM that replaces a lost VM until `TalosCluster` has stored in its outputs that a replacement
+ * is expected. Otherwise, after a killed run, the next run would mistake the new VM for a clone.
  */
 function afterRecords({ name, deployed }: ClusterContext, forms: ReadonlyMap<string, unknown>): pulumi.ResourceHook[] {
   if (!Object.values(deployed.vmRecords?.vms ?? {}).some(({ mayBeReplaced }) => mayBeReplaced)) return [];

@@ -4,10 +4,10 @@ import type { MaybeObserved } from "../../src/model/observed.ts";
 import { sha256 } from "../../src/util/checksums.ts";
 
 /**
- * Returns the address to which the provider sends the configuration of a bare-metal node. Sending it to
- * `maintenanceAddress` would erase whichever machine waits there, so an installed node gets changes at its own address.
- * A replacement machine is installed by the class `Rejoin` instead. The address of the installation stays in the state
- * until the configuration changes.
+ * Returns the address to which the provider sends the configuration of a bare-metal node. A new machine gets it at its
+ * `maintenanceAddress`. An installed node gets changes at its own address, because another machine may be waiting at
+ * `maintenanceAddress`, and would be erased. While the configuration is unchanged, this still returns the address in
+ * the state, so that Pulumi shows no diff. Replacement machines are installed by `Rejoin`.
  */
 export function metalEndpoint(
   { name, metal, addresses }: NodePlan,

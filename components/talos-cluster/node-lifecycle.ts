@@ -31,6 +31,7 @@ interface NodeResources {
   bootstrap?: pulumi.Resource;
 }
 
+/** Owns the hooks of a cluster's nodes. Create it before their resources, then call `follow`, and finally `settle`. */
 export class NodeLifecycle {
   readonly hooks: NodeHooks;
   /** Refuses to delete the VM of a node that is still planned. */
@@ -64,7 +65,7 @@ export class NodeLifecycle {
     });
   }
 
-  /** Must be called when all resources are declared. Ends the rollout when Pulumi has changed them. */
+  /** Must be called when all resources are declared. Ends the rollout once Pulumi has updated them all. */
   follow(resources: Required<NodeResources>): void {
     const { configured, bootstrap, haRules } = resources;
     this.resources = resources;

@@ -22,8 +22,8 @@ type NodeRecord = Pick<
 
 /**
  * Returns facts about each node that no resource contains, to be stored as the node's record in the outputs of
- * `TalosCluster`. A node that was removed from the stack file keeps its record until it has left the state. An offline
- * node keeps it until it returns.
+ * `TalosCluster`. A node that was removed from the stack file keeps its record until its resources have left the state.
+ * The record of an offline node stays unchanged.
  */
 export function nodeRecords(
   { nodes: all, addresses, dnsDomain }: ClusterFacts,
@@ -64,8 +64,8 @@ export function nodeRecords(
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
   const growing = nodes.map((node) => mustGrowVolumes(node, deployed.nodes.get(node.name)));
-  // Keep the partitions that were recorded as encrypted, because one stays encrypted while a patch sets its own
-  // `encryption`.
+  // Keep the partitions that were recorded as encrypted. If a user's patch takes over a partition's `encryption`,
+  // `encryptedOf` omits that partition, although it is still encrypted.
   const encrypted = nodes.map((node) => {
     const before = deployed.nodes.get(node.name)?.encryptedPartitions ?? [];
     return [...new Set([...before, ...(encryptedOf?.(node) ?? [])])];

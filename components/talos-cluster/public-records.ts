@@ -1,6 +1,6 @@
 /**
- * Records digests of the plain-text values in each node's patches, so that a later run knows which values aren't
- * secret.
+ * Records digests of the plain-text values in each node's patches, so that a later preview knows which values of the
+ * node's running configuration are not secret, and may be shown.
  */
 import type { Deployed, NodePlan } from "../../src/model/facts.ts";
 import { type PublicValues, publicRecord } from "../../src/operations/configuration/public-values.ts";
@@ -23,14 +23,14 @@ export class PublicRecords {
   constructor(context: Context) {
     this.context = context;
     this.placedPatches = placedClusterPatches(context);
-    // Record the patches without the volume setting `grow`, because the record would otherwise change for nodes that
-    // keep their configuration.
+    // Record the patches without the volume setting `grow`, which older nodes lack. Their digests would otherwise
+    // change although their configuration does not.
     this.recordedPatches = placedClusterPatches({ ...context, ...fixedVolumesForm });
   }
 
   /**
-   * Returns a node's digests for the state. If they differ from the stored ones, it tells `orrery up` to run its
-   * update.
+   * Returns a node's digests for the state. If they differ from the stored ones, it tells `orrery up` not to end after
+   * its preview.
    */
   forState(node: NodePlan): string {
     const record = this.planned(node);

@@ -11,8 +11,8 @@ import type { ClusterContext } from "./args.ts";
 
 /**
  * Creates the Talos secrets.
- * @param resetUnrecorded resets the machines that the state does not have, before a destroy deletes the only
- * credentials for them
+ * @param resetUnrecorded resets bare-metal machines that were configured but are missing from the state. It runs before
+ * a destroy deletes the only credentials for those machines
  */
 export function createSecrets(
   { name, parent, facts, config, deployed, deployedStack }: ClusterContext,

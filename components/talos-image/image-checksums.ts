@@ -26,8 +26,8 @@ export interface DeployedImages {
 }
 
 /**
- * Hashes of an Image Factory's images. A preview downloads no image, and only records the digests of installers if it
- * saves a plan.
+ * Pins boot images and installers to the hashes in the project's checksum file, and adds the missing hashes to it. A
+ * preview downloads no image, and only records the digests of installers if it saves a plan.
  */
 export class ImageRecords {
   private readonly folder: string;
@@ -39,8 +39,8 @@ export class ImageRecords {
   }
 
   /**
-   * Returns the SHA-256 of a boot image. If none is recorded, downloads the image once to compute it, unless all files
-   * already exist.
+   * Returns the SHA-256 of a boot image. If none is recorded, downloads the image once to compute it, unless the state
+   * already has all the resources named in `files`.
    * @returns undefined if the hash is unknown and not required
    * @throws pulumi.RunError if the image is not available
    */

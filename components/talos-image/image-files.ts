@@ -1,8 +1,8 @@
 /**
- * Deletes boot images, but only with `retiredImages: remove`, because another site on the same storage uses the same
- * file for the same release. Pulumi's Proxmox VE provider would delete whichever file has the name. Proxmox VE allows
- * that even if the ISO is in a VM's drive, and the VM then no longer starts. A hook does the deletion, because
- * `retainOnDelete` can't change in the run that drops a resource.
+ * Deletes boot images that are no longer planned, if the stack file sets `retiredImages: remove`. Otherwise they stay,
+ * because another site on the same storage may use the same file. Pulumi's Proxmox VE provider would delete any file
+ * with that name, even an ISO in a VM's drive, and that VM would no longer start. So the resources always have
+ * `retainOnDelete`, which can't change in the run that drops them, and a hook checks and deletes the file.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Delete`).
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -59,7 +59,7 @@ async function findFile(api: Client, { id, path }: ReturnType<typeof placeOf>) {
   );
 }
 
-/** @param urn of any resource in the state */
+/** Returns why a boot image must not be deleted; undefined if it can, or if `urn` is another kind of resource. */
 async function problemOf(context: Context, site: Site, urn: string): Promise<string | undefined> {
   const { type = "", outputs = {} } = context.state.get(urn) ?? {};
   if (!fileTypes.includes(type) || !isPartOf(urn, types.talosImage)) return undefined;
@@ -86,8 +86,8 @@ async function problemOf(context: Context, site: Site, urn: string): Promise<str
 }
 
 /**
- * Provides the hooks that delete boot images. Their resources must have `retainOnDelete`. Create it in every run of the
- * stack `shared`: Pulumi needs its hooks to delete a file that is no longer planned.
+ * Provides the hooks that delete boot images. The images' resources must have `retainOnDelete`. Create an instance in
+ * every run of the stack `shared`: Pulumi needs its hooks to delete a file that is no longer planned.
  */
 export class ImageFiles {
   readonly hooks: pulumi.ResourceHookBinding;

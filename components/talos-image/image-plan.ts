@@ -118,6 +118,7 @@ function planInstaller(release: Release, machine: MetalMachine, platform: Releas
 
 const hint = () => `run: ${deployCommand("shared")}`;
 
+/** Returns why a cluster cannot use the image that the stack `shared` has published; undefined if it can. */
 export function unusableReason(
   releaseName: string,
   plan: ImagePlan,

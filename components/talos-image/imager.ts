@@ -2,7 +2,8 @@ import type { Release } from "../../src/config/index.ts";
 import type { Schematic } from "./schematic.ts";
 
 /**
- * A smaller ISO is built again. It is either incomplete because the disk was full, or a dummy from the simulated lab.
+ * An ISO below this size is built again. It is either incomplete because the disk was full, or a dummy from the
+ * simulated lab.
  */
 const smallestIsoMiB = 20;
 
@@ -21,8 +22,9 @@ export interface ImagerBuild {
 /**
  * Returns a shell script that runs Talos' imager. It builds the ISO into the folder and pushes the installer. The names
  * of both identify their content, so existing ones are not built again and an interrupted run continues. docker and
- * crane use their own credentials for the registry: the script contains none, because it is part of the state. Their
- * output goes to a log file next to the ISO for the same reason; the script prints its end if they fail.
+ * crane use their own credentials for the registry: the script contains none, because it is part of the state. Pulumi
+ * would store their output too, so it goes to a log file next to the ISO. After a failure, the script prints the end of
+ * that log.
  */
 export function imagerScript(build: ImagerBuild): string {
   const { release, platform } = build;

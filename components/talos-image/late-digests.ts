@@ -21,8 +21,8 @@ export function extensionImages(release: Release): string[] {
 }
 
 /**
- * Returns the settings without the extension digests that were added after an image was built. Those digests apply as
- * soon as the release needs another image.
+ * Returns the settings without the extension digests that were added after an image was built. The digests take effect
+ * once another change, such as a new Talos version, needs a new image anyway.
  * @param folder with the checksums
  * @param exists returns whether an image with this name was published
  */

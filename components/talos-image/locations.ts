@@ -32,8 +32,9 @@ export function imageLocations(
 }
 
 /**
- * Returns former locations of an image, whose files are kept: VMs have them in their drives until their clusters are
- * deployed, and all files of a storage that turned out to be shared are the same one.
+ * Returns the locations that the state has, but that the stack file no longer leads to. Their files must stay, because
+ * VMs have them in their drives until their cluster's next `up`. And if a storage is newly marked as shared, its former
+ * per-host copies are the very file that is still in use.
  * @param exists whether the state has a resource for a location
  */
 export function formerLocations(
@@ -55,7 +56,7 @@ export function formerLocations(
   return possible.filter(({ name }) => !current.some((location) => location.name === name) && exists(name));
 }
 
-/** Leaves out the locations that only offline hosts reach, unless the state has their files. */
+/** Picks an online host for each location. A location without one is dropped, unless the state has its file. */
 export function reachableLocations(
   proxmox: SharedConfig["proxmox"],
   locations: readonly ImageLocation[],

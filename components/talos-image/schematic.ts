@@ -46,8 +46,8 @@ export function schematicOf(release: Release, machine: MachineExtensions = { ext
 /**
  * Returns the schematic as YAML, with the exact bytes from which an Image Factory computes the checksum: indented by
  * four spaces, without empty parts. Source: siderolabs/image-factory, pkg/schematic. The schematic of a factory cannot
- * contain extension images. They are added next to the official extensions, so that images from the imager are
- * identified by their content as well.
+ * contain extension images. For builds with the imager, this adds them under the key `images`, so that their ID also
+ * depends on their extensions.
  */
 export function schematicYaml(schematic: Schematic): string {
   const extensions = [

@@ -114,8 +114,8 @@ export interface BreakingVersions {
   /** Returns whether a cluster is affected. @default every cluster is */
   when?: (addons: PlannedAddons, release: Pick<ClusterFacts["release"], "talos">) => boolean;
   /**
-   * Name of an object that the add-on can deploy to prevent the failure. If a cluster has this object, Orrery refuses
-   * such a version even if the cluster already runs it, because the object would be deleted. @default none
+   * Name of an object that the add-on can deploy to prevent the failure. If an edit would delete that object from a
+   * cluster, Orrery refuses such a version even though the cluster already runs it. @default none
    */
   preventedBy?: string;
   /**

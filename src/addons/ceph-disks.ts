@@ -35,6 +35,7 @@ type Cluster = CephCluster & {
 
 const hostname = "kubernetes.io/hostname";
 
+/** Reports, for each node, selected disks without an OSD, and OSDs that no longer match the settings. */
 export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView): Promise<Finding[]> {
   const [[cluster], osds] = await Promise.all([
     view.list<Cluster>("cephclusters.ceph.rook.io", { namespace }),
@@ -113,8 +114,8 @@ function missingOsds(
   const total = empty + raw + logical;
   const reason = `Ceph has ${count || "no"} ${count > 1 ? "OSDs" : "OSD"} for ${total} selected ${total > 1 ? "disks" : "disk"}`;
   if (empty > 0 && count < empty + raw + logical * perDisk) return [{ kind: "unused-disk", reason, next: search }];
-  // Next to an OSD, an LVM physical volume can be that OSD's metadata device, so it only counts as a skipped disk on a
-  // node without OSDs.
+  // On a node with OSDs, an LVM physical volume can be an OSD's metadata device, so it only counts as a skipped disk on
+  // a node without OSDs.
   if (count < raw || (count === 0 && logical > 0)) {
     const skipped = `${reason}, and Rook skips disks that have data of another Ceph cluster or of LVM`;
     return [{ kind: "unused-disk", reason: skipped, next: inspect }];
@@ -144,7 +145,8 @@ function unstableNames({ count, all, selected }: NodeDisks): Finding[] {
 /**
  * Reports OSDs on deselected disks, and OSDs that should be encrypted but are not. Only the disk's format shows that,
  * because Rook labels every OSD as encrypted once the cluster's setting is on.
- * @param byName whether the selection has the kernel's names, so that a swap looks like a deselected disk
+ * @param byName whether disks are selected by names such as `sdb`. Two swapped names would look like a deselected disk,
+ * so none is reported
  */
 function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: NodeDisks, byName: boolean): Finding[] {
   const plain = all.filter((disk) => isLocal(disk) && hasFormat(disk, "bluestore"));

@@ -1,6 +1,6 @@
 /**
- * Finds out whether Ceph's built-in pool `.mgr` may have a single replica, because it keeps the size that it was
- * created with. Rook publishes no pool sizes, only the code of the health warning about a single copy.
+ * Finds out whether Ceph's built-in pool `.mgr` may have a single replica. That pool keeps the size that it was created
+ * with. Rook publishes no pool sizes, so this relies on Ceph's health warning `POOL_NO_REDUNDANCY`.
  */
 import { needsRealCluster } from "../config/command-name.ts";
 import { valueAt } from "../config/schema-tree.ts";

@@ -41,6 +41,7 @@ export function storageNeed(addon: string, storageClass: string | undefined, set
   return { capability: "default-storage-class", otherwise: `or name a class: addons.${addon}.settings.${setting}` };
 }
 
+/** Returns the capabilities that an add-on provides by creating this storage class. */
 export function storageClass(name: string, isDefault: boolean): string[] {
   return ["storage-class", `storage-class:${name}`, ...(isDefault ? ["default-storage-class"] : [])];
 }

@@ -15,8 +15,8 @@ import { chartVersionOf } from "./versions/chart-version.ts";
 const sourceKinds = ["service", "ingress", "gateway-httproute", "gateway-grpcroute", "crd"] as const;
 
 /**
- * The default annotation prefix of external-dns up to 0.21, which the other add-ons use. By default, later versions
- * ignore these annotations and delete their records.
+ * The default annotation prefix of external-dns up to 0.21, which Orrery's other add-ons use. Unless it is set
+ * explicitly, later versions ignore these annotations and delete the DNS records that came from them.
  */
 export const usualPrefix = "external-dns.alpha.kubernetes.io/";
 
@@ -89,9 +89,9 @@ export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }
 
 /**
  * Returns the DNS records that an external-dns instance treats as its own, so that conflicts between clusters are
- * found. With the policy `sync`, it deletes the records that its cluster does not have: all with its owner ID in their
- * TXT record, or simply all if it has no registry. Only a new instance is advised to change its owner ID, because a
- * running one would never again update the records of its previous ID.
+ * found. With the policy `sync`, the instance deletes each of these records that has no matching object in its cluster.
+ * A record is its own if the TXT record has its owner ID; without a TXT registry, all are. Only a new instance is
+ * advised to change its owner ID, because a running one would never again update the records of its previous ID.
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`), plan/policy.go,
  * registry/txt/registry.go, endpoint/domain_filter.go (`matchFilter`: no filter matches everything).
  * @param overrides chart values that replace those from the settings

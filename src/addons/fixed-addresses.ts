@@ -1,8 +1,8 @@
 /**
  * Checks the fixed load-balancer addresses that a Service requests from Cilium. If another Service has the requested
- * address, the Service gets none, and also loses its previous one. It keeps its address when the request is removed.
- * Cilium serves a Service without a request from the smallest free block, which is often the address that another
- * Service has just left.
+ * address, the requesting Service gets none, and also loses its previous one. A Service keeps its address when its
+ * request is removed. Cilium serves a Service without a request from the smallest free block, which is often the
+ * address that another Service has just left.
  * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go.
  */
 import { type Problem, problemIf } from "../config/problems.ts";

@@ -16,7 +16,8 @@ type Unnamed = Omit<Listener, "name">;
 
 /**
  * Names each listener. The first available name wins: the name in the stack file, the deployed name, the name of a
- * removed listener whose hostname its wildcard covers, the name for its position, or the first free name.
+ * removed listener that this one replaces with a wildcard, the name for its position (`https`, `https-2`), or the first
+ * free name.
  */
 export function withNames<T extends Unnamed>(
   listeners: readonly T[],

@@ -10,7 +10,7 @@ import { repositoryName } from "../model/repository-name.ts";
 /** The facts that follow from a stack file without planning it. */
 export type ClaimFacts = Pick<ClusterFacts, "name" | "domain" | "siteId">;
 
-/** Two clusters collide if their claims have the same system, a part and an owner in common, and one of them does harm. */
+/** Two claims collide if they share a `system`, a part and an `owner`, and at least one of them has `harm`. */
 export interface OutsideClaim {
   /** Identifies the system in the whole site: `dns cloudflare`. */
   system: string;

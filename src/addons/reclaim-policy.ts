@@ -64,8 +64,8 @@ export function reclaimPolicyCheck(
 }
 
 /**
- * Reports a storage class that still has its old reclaim policy. A hook only recreates the class if Pulumi applies the
- * chart or its values.
+ * Reports a storage class that still has its old reclaim policy. Orrery's hook that recreates changed classes does not
+ * run for add-ons that only Git manages.
  */
 function outdatedClass(live: StorageClass, wanted: Record<string, unknown>, kubectl: string): Finding[] {
   const {

@@ -1,6 +1,7 @@
 /**
- * The admission policy that keeps Capsule's tenants from allowing privileged pods. It selects namespaces instead of
- * Capsule's groups, because an owner can bind any user or service account to the role that edits its namespace.
+ * The admission policy that keeps Capsule's tenants from allowing privileged pods. It matches a tenant's namespaces,
+ * not the users in Capsule's groups, because a tenant owner can give any user or service account the right to edit
+ * those namespaces.
  * Source: github.com/projectcapsule/capsule, v0.14.0: internal/webhook/namespace/mutation/assignment.go.
  */
 import type { KubernetesObject } from "./addon.ts";

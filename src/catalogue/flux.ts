@@ -42,7 +42,7 @@ const settings = z.strictObject({
        */
       username: z.string().min(1).optional(),
       /**
-       * Git alone manages the add-ons that this engine delivers. Pulumi keeps only their namespaces and Secrets.
+       * Git alone manages the add-ons that Flux delivers. Pulumi keeps only their namespaces and Secrets.
        * @default false
        */
       takesOver: z.boolean().default(false),

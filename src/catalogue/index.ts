@@ -33,9 +33,9 @@ export function catalogue(): readonly Addon[] {
 }
 
 /**
- * Returns the file of each add-on of the catalogue, by its name. Each file in this folder, except this one, is an add-on.
- * In a subfolder, the files whose names begin with the name of the subfolder are add-ons, and the others are their parts.
- * The same holds for the folder `addons` of each feature.
+ * Returns the file of each add-on of the catalogue, by its name. Each file in this folder, except this one, is an
+ * add-on. In a subfolder, only the files whose names begin with the subfolder's name are add-ons. The same holds for
+ * the folder `addons` of each feature.
  */
 export function builtInFiles(): ReadonlyMap<string, string> {
   if (filesByName) return filesByName;
@@ -85,8 +85,8 @@ function withDefaults(addon: Addon): Addon {
 export function loadEntry(path: string): Addon {
   const addon = defaultExport(path);
   if (!isAddon(addon)) throw new Error(`${path} must have a default export created with defineAddon`);
-  // Check these two mistakes at run time: Node.js does not check types, and the checks before a deletion would silently
-  // miss the fields.
+  // Check these two mistakes at run time: Node.js does not check types, and the checks before an add-on's deletion
+  // would silently ignore a wrong `definitions` or `leftTo`.
   if (Array.isArray(addon.definitions))
     throw new Error(`${path}: definitions must be an object with API versions as its keys, such as example.net/v1`);
   if ("leftTo" in addon) throw new Error(`${path}: leftTo is not a field of an add-on; use keptBy`);

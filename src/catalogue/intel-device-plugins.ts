@@ -7,9 +7,9 @@ import { chartVersionOf } from "../addons/versions/chart-version.ts";
 
 const settings = z.strictObject({
   /**
-   * PCI mappings of Intel GPUs. Nodes whose `gpu` override lists one of them get the plugin. So do bare-metal machines
-   * and VMs with one of them in `pciDevices`, if their extensions include `siderolabs/i915` or `siderolabs/xe`. The
-   * plugin tolerates these nodes' taints. @default all mappings
+   * PCI mappings of Intel GPUs. Nodes whose `gpu` override lists one of these mappings get the plugin. So do bare-metal
+   * machines, and VMs with such a mapping in `pciDevices`, if the node's extensions include `siderolabs/i915` or
+   * `siderolabs/xe`. The plugin tolerates these nodes' taints. @default all mappings
    */
   mappings: z.array(z.string().min(1)).min(1).optional(),
   /** Number of pods that can share a GPU. @default 1 */

@@ -25,12 +25,12 @@ export default defineAddon({
   namespaceReason: "it is a part of the cluster itself",
   settings: noSettings,
   values: (facts) => ({
-    // Contains the naming rule instead of the names, so that a new node does not change the release.
+    // Use a pattern instead of the node names, so that a new node does not change the Helm release.
     providerRegex: nameRule(facts),
     providerIpPrefixes: [...nodeRanges(facts.addresses), ...facts.addresses.globalSubnets],
     // Node names have no DNS records.
     bypassDnsResolution: true,
-    // Also runs on control planes.
+    // Count all nodes, because the approver also runs on control plane nodes.
     replicas: replicasOf(facts, undefined, facts.nodes.length),
     extraObjects: disruptionBudgetOf(facts, 2, approver, facts.nodes.length).map((budget) =>
       goText(kubernetesDocument(budget)),

@@ -30,8 +30,8 @@ const settings = z.strictObject({
 });
 
 /**
- * Returns the nodes that run longhorn-manager. Its own tolerations and selector replace the global ones. Source:
- * chart/templates/daemonset-sa.yaml.
+ * Returns the nodes that run longhorn-manager. The tolerations and the selector under `longhornManager` in the chart
+ * values replace those under `global`. Source: chart/templates/daemonset-sa.yaml.
  */
 function managerNodes(facts: ClusterFacts, values: Values = {}): NodePlan[] {
   const chosen = (key: string): unknown => {
@@ -93,8 +93,9 @@ export default defineAddon({
         // By default, a node with the last replica of a volume cannot be drained, and with a single node or replica
         // every replica is the last.
         ...(drainsLastReplica ? { nodeDrainPolicy: "allow-if-replica-is-stopped" } : {}),
-        // By default, every node has a disruption budget, so the autoscaler can delete none. With this setting, only the
-        // nodes whose drain Longhorn would block have one. Source: longhorn-manager, instance_manager_controller.go.
+        // By default, every node has a disruption budget, so the autoscaler cannot delete any node. With this setting,
+        // only the nodes whose drain Longhorn would block have one. Source: longhorn-manager,
+        // instance_manager_controller.go.
         ...(facts.hasAutoscaler ? { kubernetesClusterAutoscalerEnabled: true } : {}),
         // For the pods that the manager creates.
         ...(tolerations.length > 0

@@ -11,7 +11,7 @@ const settings = z.strictObject({
     .default(["ingress", "egress"]),
   /** Namespaces to exclude, in addition to those of the catalogue's add-ons. @default none */
   exempt: z.array(z.string().min(1)).default([]),
-  /** Namespaces to exclude whose pods may also reach every other pod, such as your own ingress controller's. @default none */
+  /** Namespaces to exclude whose pods may also connect to all pods, such as an ingress controller's. @default none */
   trusted: z.array(z.string().min(1)).optional(),
   /** Allows traffic from all nodes, which includes the outside requests that they forward for a Service. @default false: a pod only accepts its own node */
   allowAllNodes: z.boolean().optional(),
@@ -54,7 +54,7 @@ function policyIn(objects: Objects) {
   );
 }
 
-/** Returns the namespaces that a deployed policy does not select; undefined if the objects do not include it. */
+/** Returns the namespaces that are exempt from the default-deny policy; undefined if the objects lack that policy. */
 export function exemptNamespaces(objects: Objects): string[] | undefined {
   const [{ key, operator, values } = {}] = listAt(policyIn(objects) ?? {}, "spec.endpointSelector.matchExpressions");
   return key === namespaceLabel && operator === "NotIn" ? (values as string[]) : undefined;
@@ -79,8 +79,8 @@ export function withTrusted(objects: readonly KubernetesObject[], namespaces: re
 }
 
 /**
- * Returns the setting by which a policy allows other nodes, or `own` if pods only accept their own node; undefined if
- * it denies no ingress.
+ * Returns the setting that explains which other nodes the default-deny policy allows, or `own` if pods only accept
+ * their own node; undefined if the policy denies no ingress.
  */
 export function allowedNodes(objects: Objects): "allowAllNodes" | "allowControlPlanes" | "own" | undefined {
   const entities = valueAt(policyIn(objects), ["spec", "ingress", 0, "fromEntities"]) as string[] | undefined;
@@ -88,7 +88,7 @@ export function allowedNodes(objects: Objects): "allowAllNodes" | "allowControlP
   return entities?.includes("kube-apiserver") ? "allowControlPlanes" : entities && "own";
 }
 
-/** Returns the objects with the rules for nodes from a deployed policy. */
+/** Returns the objects, with the default-deny policy's rules for traffic from nodes copied from `deployed`. */
 export function withNodesOf(deployed: Objects, objects: readonly KubernetesObject[]): KubernetesObject[] {
   const [nodes, , ...addresses] = listAt(policyIn(deployed) ?? {}, "spec.ingress");
   return objects.map((object) => {

@@ -9,9 +9,9 @@ import { talosHas } from "../config/talos-versions.ts";
 
 const settings = z.strictObject({
   /**
-   * PCI mappings of NVIDIA GPUs. Nodes whose `gpu` override lists one of them get the plugin. So do bare-metal machines
-   * and VMs with one of them in `pciDevices`, if their `extensions` in the cluster's stack file include the NVIDIA kernel
-   * modules. The plugin tolerates these nodes' taints. @default all mappings
+   * PCI mappings of NVIDIA GPUs. Nodes whose `gpu` override lists one of these mappings get the plugin. So do
+   * bare-metal machines, and VMs with such a mapping in `pciDevices`, if the node's `extensions` in the cluster's stack
+   * file include the NVIDIA kernel modules. The plugin tolerates these nodes' taints. @default all mappings
    */
   mappings: z.array(z.string().min(1)).min(1).optional(),
 });
@@ -32,8 +32,8 @@ const drivers = [
 ];
 const toolkits = ["lts", "production", "new-feature"].map((branch) => `siderolabs/nvidia-container-toolkit-${branch}`);
 const gpuLabel = "nvidia.com/gpu.present";
-// Only a node's own extensions select it, not those that all nodes get: a node that loads the modules without having a
-// GPU never finishes its boot.
+// A node only counts as a GPU node by its own extensions, not by those that the release gives all nodes: a node that
+// loads the kernel modules without having a GPU never finishes its boot.
 const vendor = { drivers, label: gpuLabel, countsRelease: false };
 
 export default defineAddon({

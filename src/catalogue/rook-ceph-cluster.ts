@@ -22,7 +22,11 @@ import { cephDriver, cephSubjects, cephTolerations } from "../operations/observe
 import { listAt } from "../talos/config/patches/stack-patches.ts";
 
 const settings = z.strictObject({
-  /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. @default all data disks of the VMs that can run Ceph */
+  /**
+   * Disks for Ceph. All data on them is lost. If a VM with such a disk has less than 12 GiB of memory, a new
+   * installation gets smaller requests and no CephFS driver. To keep these two settings, put them in `values` before
+   * you move the add-on to Git. @default all data disks of the VMs that can run Ceph
+   */
   disks: z
     .discriminatedUnion("by", [
       z.strictObject({
@@ -39,7 +43,10 @@ const settings = z.strictObject({
       }),
     ])
     .optional(),
-  /** Also runs Ceph on the control plane nodes that accept no other pods, if `disks.devices` lists them or `disks` isn't set. @default false */
+  /**
+   * Also runs Ceph on the control plane nodes that accept no other pods, if `disks.devices` lists those nodes or
+   * `disks` isn't set. @default false
+   */
   onControlPlanes: z.boolean().default(false),
   /** Pools of block devices, each with a storage class of the same name. @default ceph-block, three copies, default class */
   blockPools: z

@@ -5,9 +5,16 @@ import { compareVersions, minorNumber } from "../config/compatibility.ts";
 import { containerdPatch } from "../talos/config/containerd.ts";
 
 const settings = z.strictObject({
-  /** Registries whose images nodes share: `https://docker.io`. Any pod [can run these images](../patches.md#private-registries), even private ones. After you change their credentials, restart its pods. @default all for which the nodes have no credentials */
+  /**
+   * Registries whose images nodes share: `https://docker.io`. Any pod
+   * [can run these images](../patches.md#private-registries), even private ones. After you change a registry's
+   * credentials, restart Spegel's pods. @default all for which the nodes have no credentials
+   */
   registries: z.array(z.url({ protocol: /^https?$/ })).default([]),
-  /** Gives the nodes a password for each other, and disables the debug page. A change restarts Spegel. @default true for a new installation, unless `acceptRisks` has `spegel-shares-images` */
+  /**
+   * Makes nodes use a password to fetch images from each other, and disables the debug page. A change restarts Spegel.
+   * @default true for a new installation, unless `acceptRisks` has `spegel-shares-images`
+   */
   login: z.boolean().optional(),
 });
 

@@ -8,9 +8,9 @@ const addonSettings = z.strictObject({
   /** Chart values; they override those of the catalogue. */
   values: z.record(z.string(), z.unknown()).optional(),
   /**
-   * Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi or, in a downstream
-   * cluster, the management cluster. For a running add-on, deploy this before the other tool creates them, because `up`
-   * deletes Pulumi's Secrets, except for encryption keys. @default false
+   * Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi or, in a downstream cluster,
+   * the management cluster. For a running add-on, deploy this setting before the other tool creates the Secrets,
+   * because `up` deletes Pulumi's Secrets, except for encryption keys. @default false
    */
   existingSecrets: z.boolean().optional(),
 });
@@ -41,13 +41,19 @@ export function plainVersion(version: string): string {
 }
 
 const chartOverride = z.strictObject({
-  /** Exact version of the chart. It does not wait for the cluster in `after`. @default that of the release, or of the catalogue */
+  /**
+   * Exact version of the chart. It applies without waiting for the cluster that this cluster's `after` names.
+   * @default that of the release, or of the catalogue
+   */
   version: chartVersion.optional(),
-  /** Deployed version from which the chart can skip a minor version or go back, for example because that version never ran. [add-ons.md](add-ons.md) lists the upgrade paths. */
+  /**
+   * Set it to the deployed chart version to allow a downgrade or a skipped minor version, for example because the
+   * deployed version never ran. [add-ons.md](add-ons.md) lists the upgrade paths.
+   */
   allowFrom: chartVersion.optional(),
   /** Deploys a version that [add-ons.md](add-ons.md) lists as breaking, for example because another tool installs what it needs. @default false */
   allowBreaking: z.boolean().optional(),
-  /** Values of the catalogue that the chart does not get, such as `csi.provisionerReplicas`. @default none */
+  /** Orrery's own chart values to leave out, such as `csi.provisionerReplicas`. @default none */
   omitValues: z.array(z.string().min(1)).optional(),
 });
 
@@ -85,7 +91,11 @@ export const clusterAddon = addonSettings.extend({
     .optional(),
   /** Your Kubernetes objects, with all their fields, or files with objects, such as `"@manifests/app.yaml"`. They are applied after the add-on's chart, except [Secrets from secret keys](../own-charts.md#create-the-first-secret). */
   manifests: z.array(z.union([manifest, z.string()])).optional(),
-  /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. [add-ons.md](add-ons.md) says which of the catalogue accept one. @default that of the catalogue, or the name of your own add-on */
+  /**
+   * Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its
+   * labels and outlives the add-on, unless you `adopt` it. [add-ons.md](add-ons.md) says which catalogue add-ons accept
+   * this setting. @default that of the catalogue, or the name of your own add-on
+   */
   namespace: dnsLabel.optional(),
   /** From now on, Orrery neither changes nor deletes the add-on's namespace, and `render` leaves it out. Set it before you render an add-on whose namespace already exists. @default false */
   keepNamespace: z.boolean().optional(),
@@ -96,8 +106,8 @@ export const clusterAddon = addonSettings.extend({
   /** Add-ons that must be ready before this one is applied, for example to [install CRDs first](../own-charts.md#install-crds-first). In downstream clusters, Argo CD retries instead of waiting. */
   after: z.array(z.string()).optional(),
   /**
-   * Objects that your own add-on installs, with the names of `provided`. Add-ons that need them wait for it. With `cni`, it is
-   * the network plugin, and is installed first. @default none
+   * Objects that your own add-on installs, named as in the cluster's `provided`. Add-ons that need these objects wait
+   * for yours. With `cni`, your add-on is the network plugin, and is installed first. @default none
    */
   provides: providedElsewhere.optional(),
 });

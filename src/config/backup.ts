@@ -64,7 +64,7 @@ export const bucketSettings = z.strictObject({
    * keys can decrypt them. Keep the private keys outside the cluster and the state.
    */
   publicKey: z.union([ageKey, z.array(ageKey).min(1).refine(isOneKind, keysOfOneKind)]),
-  /** Allows a key that an earlier `up` has removed from `publicKey`. Remove it afterwards. @default false */
+  /** Allows a key that an earlier `up` has removed from `publicKey`. Remove this setting afterwards. @default false */
   allowRetiredKeys: z.boolean().optional(),
   /** Hours between two snapshots. After two missed ones, an alert fires. @default 1 */
   everyHours: z.literal([1, 2, 3, 4, 6, 8, 12, 24]).default(1),
@@ -109,16 +109,17 @@ const excludedName = z
 
 export const clusterBackup = z.strictObject({
   /**
-   * Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`, and each gets a 2 GiB
-   * cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block volumes and empty volumes
-   * are not backed up. @default none
+   * Your own PVCs, as `<namespace>/<name>`. An entry enables the add-ons `volsync` and `snapshot-controller`, and each
+   * PVC gets a 2 GiB cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block
+   * volumes and empty volumes are not backed up. @default none
    */
   volumes: z.array(itemName).optional(),
   /**
-   * Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. They use the add-on
-   * `cloudnative-pg-barman` if it can run, and otherwise need an image with Barman, which `standard` and `minimal` lack.
-   * If your S3 service rejects checksums, a database without the plugin and with its own `spec.env` must set
-   * `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. @default none
+   * Your own CloudNativePG clusters, as `<namespace>/<name>`. The databases of add-ons need no entry. Backups use the
+   * plugin in the add-on `cloudnative-pg-barman` if it can run. Otherwise, the database needs an image with Barman,
+   * which the `standard` and `minimal` images lack. If your S3 service rejects checksums, a database without the plugin
+   * and with its own `spec.env` must set `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to
+   * `when_required` there. @default none
    */
   databases: z.array(itemName).optional(),
   /**

@@ -4,8 +4,8 @@ import { pathBelow, realPath } from "./locations.ts";
 import type { Position } from "./problem.ts";
 
 /**
- * Returns where the user's program calls a running constructor. It reads the text of a stack trace, to which Pulumi applies
- * source maps.
+ * Returns the file and line from which the user's program has called the constructor `called`, which must still be
+ * running. It parses the text of a stack trace, because Pulumi applies source maps to that text.
  * @param folder of the site. The path of a file outside of it is absolute
  */
 export function callerOf(called: abstract new (...args: never) => unknown, folder: string): Position | undefined {

@@ -6,7 +6,7 @@ export const pemCertificate = z.string().regex(/^-----BEGIN CERTIFICATE-----[\s\
   abort: true,
 });
 
-/** One or more certificates that can be decoded, and nothing else: the text reaches objects that are not secret. */
+/** One or more valid certificates. Keys are refused, because the text is stored in objects that aren't secret. */
 export const pemBundle = pemCertificate.refine(
   (text) => text.split(/(?=-----BEGIN )/).every(isCertificate),
   "only complete certificates in PEM, without a key; copy them again",

@@ -158,7 +158,7 @@ function typoHint(config: Record<string, unknown>, wanted: string): string | und
   return typo && `did you mean ${wanted} instead of ${typo}?`;
 }
 
-/** Returns whether `pulumi stack init` and `pulumi config set` can have written the content of a file. */
+/** Returns whether a file only has keys that `pulumi stack init` and `pulumi config set` write. */
 function isOfPulumi(content: unknown): boolean {
   const entries = isObject(content) ? Object.entries(content).filter(([, value]) => value !== null) : [];
   const isOwn = ([key, value]: [string, unknown]) =>

@@ -73,6 +73,7 @@ export function checkCluster(
 }
 
 /**
+ * Parses a value with its schema, and returns the valid part with all problems.
  * @param other key and fields of `orrery:shared` when checking a cluster, and vice versa, for hints on misplaced keys
  */
 function check<S extends z.ZodType>(

@@ -18,7 +18,7 @@ const shortestCiphertext = 24;
 /** Also matches later versions of the format. */
 const versioned = /^v\d+(:[A-Za-z0-9+/]+=*){2,}$/;
 
-/** Returns a problem for each such value, without the value. @param text of the stack file */
+/** Reports each unencrypted value under `secure:`, without quoting it. @param text of the stack file */
 export function unencryptedSecrets(stack: string, text: string): Problem[] {
   const { config, encryptionsalt, secretsprovider } = stackContent(text) ?? {};
   const hasOwnKey = Boolean(encryptionsalt) || !["", "default", "passphrase"].includes(secretsprovider ?? "");

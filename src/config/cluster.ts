@@ -55,7 +55,10 @@ const sdnNetwork = z.strictObject({
   snat: snat.default(true),
   /** BGP between nodes and hosts. Needs a `bgpSpeaker` in the release. */
   bgp: bgp.default(bgpDefault),
-  /** Name of the router in `routers` of `orrery:shared` that accepts the cluster from the hosts. Orrery never removes a host from the router's peer group `CLUSTERS`, so remove retired ones yourself. @default none */
+  /**
+   * Name of the router in `routers` of `orrery:shared` that accepts the cluster's routes from the hosts. Orrery never
+   * removes a host from the router's peer group `CLUSTERS`, so remove retired ones yourself. @default none
+   */
   router: z.string().optional(),
 });
 
@@ -280,8 +283,8 @@ export const clusterSchema = z.strictObject({
   /** Labels that select add-ons; also on the cluster's objects. */
   labels: labels.default({}),
   /**
-   * Add-ons by name. True or settings enable one; false disables one that a label selects. With `chart` or `manifests`,
-   * it is your own.
+   * Add-ons by name. True or settings enable one; false disables one that a label selects. An entry with `chart` or
+   * `manifests` can define your own add-on.
    */
   addons: z.record(z.string(), z.union([z.boolean(), clusterAddon])).default({}),
   /**
@@ -311,8 +314,8 @@ export const clusterSchema = z.strictObject({
    */
   spreadDataOver: z.enum(["hosts", "nodes"]).optional(),
   /**
-   * Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its pods.
-   * Remove it afterwards. @default false
+   * Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its
+   * pods. Remove this setting afterwards. @default false
    */
   allowNetworkPluginChange: z.boolean().optional(),
   /**

@@ -71,8 +71,8 @@ function needsPulumi(stack: string): boolean {
 }
 
 /**
- * Returns an Orrery command in backticks that plans the cluster and has no equivalent in Pulumi. If the command cannot
- * edit a cluster that is defined in code, a note tells the user to move the settings to the stack file first.
+ * Returns an Orrery command in backticks, never its Pulumi equivalent. If the command edits the stack file but the
+ * cluster is defined in code, a note tells the user to move the settings to the stack file first.
  */
 export function stackFileCommand(words: string, stack?: string): string {
   const first = ` (first move the arguments of Cluster to the stack file: ${programCommandsPage})`;

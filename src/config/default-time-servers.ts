@@ -4,6 +4,7 @@
  */
 export const defaultTimeServer = "time.cloudflare.com";
 
+/** The lists that the schema has filled in, to tell them from an equal list that the user has written. */
 const defaults = new WeakSet<string[]>();
 
 export function defaultTimeServers(): string[] {
@@ -12,7 +13,7 @@ export function defaultTimeServers(): string[] {
   return servers;
 }
 
-/** Returns the servers that the user has set; undefined for the unchanged default. A copy of that list counts as set. */
+/** Returns the servers that the user has set; undefined for the default list itself, but not for a copy of it. */
 export function namedTimeServers({ ntpServers }: { ntpServers: string[] }): string[] | undefined {
   return defaults.has(ntpServers) && ntpServers.join() === defaultTimeServer ? undefined : ntpServers;
 }

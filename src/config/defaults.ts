@@ -18,9 +18,7 @@ export const oldestDefaults: Defaults = defaultsVersions[0];
 
 export const newestDefaults: Defaults = defaultsVersions.at(-1) as Defaults;
 
-/**
- * Parses a stored name of defaults. An unknown name comes from a newer Orrery, so the newest defaults are the closest.
- */
+/** Parses a stored name of defaults. An unknown one comes from a newer Orrery, so the newest set is closest. */
 export function storedDefaults(name: unknown): Defaults {
   return allDefaults.find((each) => each === name) ?? newestDefaults;
 }

@@ -98,7 +98,7 @@ const downstreamHarvester = z.strictObject({
   network: z.string().min(1),
   /** Talos images on Harvester, as `namespace/name`, by release. They need the platform `nocloud` and the extension `siderolabs/qemu-guest-agent`. */
   images: z.record(z.string(), z.string().min(1)),
-  /** Key pair on Harvester. Its provider requires one; Talos does not use it. */
+  /** Key pair on Harvester. Harvester's Cluster API provider requires one; Talos does not use it. */
   sshKeyPair: z.string().min(1),
 });
 
@@ -190,18 +190,19 @@ const downstreamCluster = z.strictObject({
    */
   addons: downstreamAddons,
   /**
-   * Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters [from its disks](../downstream-clusters.md#volumes-in-several-clusters).
-   * A change replaces the machines. @default `downstream.proxmox.pool`
+   * Proxmox VE resource pool for this cluster's machines. It keeps the `proxmox-csi` tokens of other clusters
+   * [away from this cluster's disks](../downstream-clusters.md#volumes-in-several-clusters). A change replaces the
+   * machines. @default `downstream.proxmox.pool`
    */
   resourcePool: z.string().regex(poolName, "the name of a resource pool").optional(),
   /**
-   * Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own
-   * stack, or those of other downstream clusters. @default false
+   * Allows this cluster's `proxmox-csi` or `harvester-csi` to have credentials that can access the disks of a cluster
+   * with its own stack, or those of other downstream clusters. @default false
    */
   allowSharedDisks: z.boolean().optional(),
   /**
    * Secret keys of the stack that its add-ons [get unchanged](../downstream-clusters.md#secrets-of-add-ons), such as
-   * `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only
+   * `downstreamCloudflareToken`. Adding a key replaces the cluster's own password or token. An encryption key only
    * changes when the cluster is recreated, so its backups must be created with that one. @default none
    */
   sharedSecrets: z
@@ -269,8 +270,9 @@ export const downstreamSchema = z.strictObject({
   vault: z.union([z.boolean(), downstreamVault]).default(false),
   /**
    * Deploys `clusters/<name>/apps` of the repository of Argo CD to each cluster. With `push`, the management cluster's
-   * Argo CD does it. With `agent`, each cluster runs Argo CD and reports to it through Argo CD Agent.
-   * With `push`, put your own Applications in the management cluster's folder, with `destination.name: <name>`.
+   * Argo CD does it. With `agent`, each cluster runs its own Argo CD, which reports to the management cluster's through
+   * Argo CD Agent. With `push`, put your own Applications in the management cluster's folder, with
+   * `destination.name: <name>`.
    * @default none
    */
   apps: apps.default("none"),
@@ -297,8 +299,9 @@ export const downstreamSchema = z.strictObject({
   /** Objects that another tool installs in each cluster, as in `provided` of a cluster. @default none */
   provided: providedElsewhere.default([]),
   /**
-   * Add-on of the management cluster that delivers their platform. Argo CD also needs the add-on `external-secrets`,
-   * and the files of `up --push` in its repository. `argocd` is experimental; `crossplane` and `kubeRoute` need Sveltos.
+   * Add-on of the management cluster that delivers the add-ons of downstream clusters. Argo CD also needs the add-on
+   * `external-secrets`, and the files of `up --push` in its repository. `argocd` is experimental; `crossplane` and
+   * `kubeRoute` need Sveltos.
    * @default sveltos
    */
   platform: z.enum(["sveltos", "argocd"]).default("sveltos"),
@@ -320,9 +323,9 @@ export const downstreamSchema = z.strictObject({
    */
   kubeRouteIssuer: z.string().min(1).optional(),
   /**
-   * Uses a TLSRoute of that Gateway instead, which forwards TLS connections to capsule-proxy unchanged. The Gateway needs
-   * a listener for them: `gateway.passthrough` of the add-on envoy-gateway. Without it, users must log in with tokens,
-   * and the Gateway needs a listener for the host name and a BackendTLSPolicy.
+   * Uses a TLSRoute of that Gateway instead, which forwards TLS connections to capsule-proxy unchanged. The Gateway
+   * needs a listener for them: `gateway.passthrough` of the add-on envoy-gateway. Without this setting, users must log
+   * in with tokens, and the Gateway needs a listener for the host name and a BackendTLSPolicy.
    * @default false
    */
   kubeRoutePassthrough: z.boolean().default(false),
@@ -344,8 +347,8 @@ export const downstreamSchema = z.strictObject({
    */
   crossplane: z.boolean().default(false),
   /**
-   * IDs that tenants can use without an entry in `clusters`. Their addresses are reserved. Two tenants can pick the
-   * same one, and add-ons assume two workers, unless this is empty.
+   * IDs that tenants can use without an entry in `clusters`. Their addresses are reserved. Unless this list is empty,
+   * two tenants can pick the same ID, and add-ons assume two workers.
    * @default all others; none on a network without a VLAN tag
    */
   tenantIds: z.array(z.number().int().min(1).max(14)).optional(),
@@ -362,8 +365,8 @@ export const downstreamSchema = z.strictObject({
    */
   delivery: z.enum(["direct", "git"]).default("direct"),
   /**
-   * With the delivery `git`, Git also manages the namespaces, credentials and autoscalers of the clusters, so that a commit
-   * creates and deletes one without `up`.
+   * With the delivery `git`, Git also manages the namespaces, credentials and autoscalers of the clusters, so that a
+   * commit creates or deletes a cluster without `up`.
    * @default false
    */
   takesOver: z.boolean().default(false),

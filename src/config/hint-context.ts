@@ -47,7 +47,7 @@ const stacks = new AsyncLocalStorage<HintedStack | undefined>();
 let lacksCluster: ((stack: string) => boolean) | undefined;
 
 /**
- * Sets the command line of this process.
+ * Stores how the user has called the Orrery CLI.
  * @param isLeftToProgram returns whether the file of a stack has no cluster
  */
 export function setInvocation(value: Invocation | undefined, isLeftToProgram?: (stack: string) => boolean): void {
@@ -56,7 +56,7 @@ export function setInvocation(value: Invocation | undefined, isLeftToProgram?: (
   lacksCluster = isLeftToProgram;
 }
 
-/** Returns undefined if the user has called Pulumi directly. */
+/** Returns how the user has called the Orrery CLI; undefined if they have called Pulumi directly. */
 export function invocation(): Invocation | undefined {
   const text = process.env[variable];
   return text ? JSON.parse(text) : undefined;
@@ -87,7 +87,7 @@ export function aboutThisStack<A extends unknown[], R>(work: (...args: A) => R):
   return (...args) => stacks.run(stack, work, ...args);
 }
 
-/** Returns the stack that hints are about. Commands need this name, which can differ from that of its cluster. */
+/** Returns the stack that hints are about. Commands need the stack's name, which can differ from the cluster's. */
 export function hintedStack(fallback = "<stack>"): string {
   return stacks.getStore()?.name ?? fallback;
 }

@@ -37,9 +37,7 @@ export function booleanHint(found: unknown): string | undefined {
   return /^:?(0|f|false|n|no|off|disabled?|none)$/i.test(String(found)) ? "write false" : undefined;
 }
 
-/**
- * Quotes turn a number into text. The hint is omitted if the text would be invalid too, as with `1.30` for `1.30.4`.
- */
+/** Suggests quotes around a number, unless the text would be invalid too, as with `1.30` for `1.30.4`. */
 function quoteHint(written: string, schemas: readonly z.core.$ZodType[]): string {
   for (const schema of schemas) {
     const result = z.core.safeParse(schema, written);

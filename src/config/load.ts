@@ -102,7 +102,7 @@ export function checkStackFiles(folder: string, given?: GivenCluster | "none"): 
   return checked;
 }
 
-/** @param folder with the files that the cluster names */
+/** Checks a cluster that a program defines. @param folder with the patches, manifests and charts that it names */
 export function checkGiven({ stack, value }: GivenCluster, folder: string): Checked<ClusterConfig> {
   const readPatch = (name: string) => readPatchFile(join(folder, name));
   const readChart = (name: string) => readChartFolder(join(folder, name));
@@ -122,9 +122,7 @@ function addGiven(checked: CheckedStackFiles, { stack, value }: GivenCluster, fo
   if (config) checked.clusters[stack] = config;
 }
 
-/**
- * Checks `after` and `soak`. Clusters that wait for each other, or for a missing one, would never get a new release.
- */
+/** Checks `after` and `soak`. Clusters that wait for each other, or for a missing one, never get a new release. */
 function predecessorProblems(clusters: Record<string, ClusterConfig>, ofPrograms: string[]): Problem[] {
   return Object.entries(clusters).flatMap(([stack, { after, soak }]) => {
     if (after === undefined) {

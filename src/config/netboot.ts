@@ -11,7 +11,7 @@ export function netbootServers(stack: string, clusters: Clusters): string[] {
   return [...new Set(named)].filter((server) => server !== stack && server in clusters);
 }
 
-/** Returns unknown stacks, and stacks that need each other, with paths below `orrery:cluster`. */
+/** Reports a `netboot` that names an unknown stack or forms a cycle. Paths are relative to `orrery:cluster`. */
 export function netbootStackProblems(stack: string, clusters: Clusters): Problem[] {
   return (clusters[stack]?.metal ?? []).flatMap(({ netboot }, index): Problem[] => {
     if (netboot === undefined || netboot === stack) return [];

@@ -116,8 +116,9 @@ const machineSettings = z.strictObject({
   /** Annotations of the Kubernetes node. */
   annotations: annotations.optional(),
   /**
-   * Taints of the Kubernetes node. `up` also changes them on running nodes, and [keeps those of others](../clusters.md#labels-and-taints).
-   * Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes.
+   * Taints of the Kubernetes node. `up` also changes them on running nodes, and
+   * [keeps the taints of other tools](../clusters.md#labels-and-taints). Startup taints, such as keys that end in
+   * `not-ready` or `uninitialized`, are only set on new nodes.
    */
   taints: z
     .array(taint)
@@ -154,8 +155,9 @@ const machineSettings = z.strictObject({
   /** Set it to false to leave out the kernel arguments of the release. @default true */
   releaseKernelArguments: z.boolean().optional(),
   /**
-   * Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the
-   * release as its tag. `false` overrides that of the pool. A change upgrades the node: [patches.md](../patches.md#your-own-installer).
+   * Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version
+   * of the release as its tag. `false` overrides the pool's installer. A change upgrades the node:
+   * [patches.md](../patches.md#your-own-installer).
    * @default built from the release
    */
   installer: z.union([imageReference, versionedInstaller, z.literal(false)]).optional(),

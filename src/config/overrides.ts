@@ -11,7 +11,7 @@ export interface Override {
   setting: string;
   /** Each entry of a list is a separate override. */
   value: string;
-  /** Completes "allows ...". */
+  /** The harm that the setting makes possible, as the end of the sentence "`<setting>` allows ...". */
   allows: string;
   /** Whether it was added since the last `up`. @default unknown, because the state has no stored settings */
   isNew?: boolean;
@@ -125,7 +125,7 @@ const optionalGuards: Rule[] = [
 /** Paths of all settings that a preview can list. docs/reference/guards.md#override-a-guard must describe each. */
 export const overridePaths: readonly string[] = [...overrides, ...optionalGuards].flatMap(({ paths }) => paths);
 
-/** Returns the overrides that the next `up` obeys. @param stored settings of the last `up` */
+/** Returns a stack file's overrides, and the opt-in guards that it has dropped. @param stored from the last `up` */
 export function overridesIn(config: StackConfig, stored?: GuardSettings, shared?: SharedConfig): Override[] {
   const lacks = (list: Setting[], { setting, value }: Setting): boolean =>
     !list.some((other) => other.setting === setting && other.value === value);

@@ -113,8 +113,8 @@ export function uniqueByPath(problems: readonly Problem[]): Problem[] {
 }
 
 /**
- * Like {@link uniqueByPath}, for a requirement on nodes. A message that names its node also lists the others whose
- * setting has a problem.
+ * Checks each node, and keeps the first problem of each path. If its message names the node, the other nodes with a
+ * problem at that path are appended.
  */
 export function forAllNodes<Node extends { name: string }>(
   nodes: readonly Node[],

@@ -15,8 +15,8 @@ export const rolloutSchema = z.strictObject({
    */
   canaries: z.array(z.string()).optional(),
   /**
-   * Changes a node only while all others are ready, and removes one only after its pods have moved. Set it to
-   * false to repair a cluster with nodes that are not ready. etcd quorum is always required.
+   * Changes a node only while all others are ready, and removes a node only after its pods have moved. Set it to false
+   * to repair a cluster with nodes that are not ready. etcd quorum is always required.
    * @default true
    */
   requireReady: z.boolean().default(true),
@@ -47,9 +47,9 @@ export const rolloutSchema = z.strictObject({
    */
   storageChecks: z.boolean().default(true),
   /**
-   * Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is.
-   * They can also be left without a node that matches their affinity.
-   * `"*"` also allows this while the volumes cannot be read: [volumes.md](../volumes.md#other-drivers). @default none
+   * Volume drivers that you trust to keep their data when a node is removed or replaced, although Orrery cannot see
+   * where that data is. Their volumes can also be left without a node that matches their affinity. `"*"` also allows
+   * this while the volumes cannot be read: [volumes.md](../volumes.md#other-drivers). @default none
    */
   trustedVolumeDrivers: z
     .array(z.string().regex(/^(\*|[\w.-]+)$/, 'the name of a driver, such as csi.example.net, or "*"'))

@@ -40,8 +40,9 @@ const secretKeys = new Set([
 ]);
 
 /**
+ * Returns whether a key of a stack file is one of Orrery's secret keys.
  * @param name without its namespace
- * @param value distinguishes the webhook of a receiver from the user's own key, such as `alertsChannel`
+ * @param value distinguishes the webhook URL of an alert receiver from the user's own key, such as `alertsChannel`
  */
 export function isSecretKey(name: string, value = ""): boolean {
   // The add-ons of downstream clusters have their own keys, some for each cluster, and so does each receiver of alerts.

@@ -21,12 +21,12 @@ export function isSecretName(key: string): boolean {
   return certain.test(key.slice(-64));
 }
 
-/** Returns whether a key names the secret itself, and no property of it: also `DB_PASS`, but not `tokenSeconds`. */
+/** Like {@link isSecretName}, but also true for likely names such as `DB_PASS`. False for `tokenSeconds`. */
 export function endsWithSecretName(key: string): boolean {
   return isSecretName(key) || likelyEnd.test(key);
 }
 
-/** Returns whether the value of a key must be neither printed nor written to a file: also `tokenId`. */
+/** Returns whether the value of a key must not be printed or written to a file. True even for `tokenId`. */
 export function canContainSecret(key: string): boolean {
   return endsWithSecretName(key) || likely.test(key);
 }
@@ -42,7 +42,7 @@ export function hidesValues(key: string): boolean {
 const propertyEnd =
   /(file|path|dir|name|namespace|ref|ur[il]|endpoint|audiences?|issuer|type|method|ttl|seconds|timeout|duration|interval|lifetime|expir[a-z]+|key[-_]?id|public[-_]?key)$/i;
 
-/** A switch, a reference to a variable, or the path of a key. */
+/** A boolean, a reference to a variable, or the path of a key file. */
 const plainValue = /^(true|false|\$\(\w+\)|\$\{\w+\}|\/[\w./-]+\.(key|pem|json))$/;
 
 /** Returns whether a setting only describes a secret: `tokenSeconds`, `--token-file`, `--tls-key=/tls/tls.key`. */

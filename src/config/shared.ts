@@ -89,8 +89,8 @@ export const releaseSchema = z.strictObject({
   talos: z.string().regex(/^v1\.\d+\.\d+(-[a-z]+\.\d+)?$/, 'a Talos version such as "v1.11.5"'),
   /**
    * Allows a Talos minor version that this version of Orrery doesn't support yet. Orrery validates with that version's
-   * `talosctl`, and assumes that the Kubernetes range has moved up by one minor version. It stops as soon as a node
-   * gives an answer that it doesn't know.
+   * `talosctl`, and assumes that the Kubernetes range has moved up by one minor version. A run stops as soon as a node
+   * gives an answer that Orrery doesn't recognize.
    */
   allowNewerTalos: z.boolean().optional(),
   /** Kubernetes version. It must be in the range of the Talos version. */
@@ -98,7 +98,8 @@ export const releaseSchema = z.strictObject({
   /** Cilium version. */
   cilium: z.string().regex(/^1\.(1[6-9]|[2-9]\d)\.\d+$/, 'a Cilium version from 1.16 such as "1.18.4", without v'),
   /**
-   * Gateway API version. From 1.5 on, the gateways of Cilium need Cilium 1.20. From 1.6 on, it selects a supported Envoy Gateway.
+   * Gateway API version. From 1.5 on, the gateways of Cilium need Cilium 1.20. The default version of Envoy Gateway
+   * depends on this setting, and is a supported one from Gateway API 1.6 on.
    * @default 1.3.0 with Cilium 1.18, 1.4.1 with 1.19, 1.5.1 with 1.20
    */
   gatewayApi: z
@@ -179,9 +180,9 @@ const pciMapSchema = z.strictObject({
   id: z.string().regex(/^[0-9a-f]{4}:[0-9a-f]{4}$/, 'vendor and device such as "8086:46a6"'),
   /** PCI address, as `0000:00:02.0`. */
   path: z.string().regex(/^[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}(\.[0-7])?$/, 'a PCI address such as "0000:00:02.0"'),
-  /** IOMMU group, as below `/sys/kernel/iommu_groups`. VMs with the device do not start without it. */
+  /** IOMMU group, as below `/sys/kernel/iommu_groups`. Without this setting, VMs with the device do not start. */
   iommuGroup: z.number().int().nonnegative().optional(),
-  /** Vendor and device of the subsystem, as `8086:7270`. VMs do not start without it if the device has one. */
+  /** Vendor and device of the subsystem, as `8086:7270`. If the device has one, VMs need this setting to start. */
   subsystemId: z.string().optional(),
 });
 
@@ -203,7 +204,8 @@ const routerSchema = z.strictObject({
   /** SSH port. @default 22 */
   port: z.number().int().min(1).max(65_535).default(22),
   /**
-   * User who can configure the router. Its private key is the secret key `orrery:routerKey` of each cluster's stack.
+   * User who can configure the router. This user's private key is the secret key `orrery:routerKey` of each cluster's
+   * stack.
    * @default vyos
    */
   user: z.string().min(1).default("vyos"),
@@ -217,8 +219,9 @@ const routerSchema = z.strictObject({
   /** VyOS version. The commands for DHCP differ. @default 1.4 */
   version: z.enum(["1.4", "1.5"]).default("1.4"),
   /**
-   * Replaces an outdated script in the state, which would also delete lines that you have added or need.
-   * `up` reports an update. @default the script is replaced with the next change to the router
+   * Orrery configures the router with a script that is stored in the state. Scripts from Orrery 1.7 and earlier can
+   * also delete configuration lines that you have added or need. With this setting, `up` replaces an outdated script,
+   * and reports that as an update. @default the script is replaced with the next change to the router
    */
   updateScript: z.boolean().optional(),
   /** Ethernet interface that carries the clusters' VLANs. @default eth0 */
@@ -227,8 +230,8 @@ const routerSchema = z.strictObject({
     .regex(/^eth\d+$/, 'an Ethernet interface such as "eth1"')
     .default("eth0"),
   /**
-   * Interface on which the router translates the IPv4 addresses of its clusters' VLANs, such as `eth0` or `pppoe0`. `false`
-   * deletes the rules. @default NAT is not changed
+   * Interface on which the router applies NAT to the IPv4 traffic of its clusters' VLANs, such as `eth0` or `pppoe0`.
+   * `false` deletes the rules. @default NAT is not changed
    */
   nat: z
     .union([z.string().regex(/^[a-z]+\d+(\.\d+)?$/, 'an interface such as "eth0"'), z.literal(false)], {
@@ -300,8 +303,9 @@ const proxmoxSchema = z.strictObject({
 /** Schema of `orrery:shared` in `Pulumi.shared.yaml`. */
 export const sharedSchema = z.strictObject({
   /**
-   * Tells this site's clusters from those with the same name in other sites. `init` writes a random one. It's part of
-   * external-dns' default `ownerId`, so set that to the current owner before you add, change or remove it. @default none
+   * Distinguishes this site's clusters from those with the same name in other sites. `init` writes a random ID. It's
+   * part of external-dns' default `ownerId`, so before you add, change or remove `siteId`, set `ownerId` to the value
+   * that it has now. @default none
    */
   siteId: z
     .string()
@@ -318,8 +322,9 @@ export const sharedSchema = z.strictObject({
     insecure: false,
   }),
   /**
-   * Policy for images that no release uses anymore, also after `destroy`. `remove` deletes them as soon as no VM has them in
-   * its drive, even if another site has the same release. Its privilege, `Datastore.Allocate`, also opens the storage's backups.
+   * Policy for images that no release uses anymore, also after `destroy`. `remove` deletes an image as soon as no VM
+   * has it in a drive, even if another site has the same release. For that, the API token needs `Datastore.Allocate`,
+   * with which it can also read and prune the storage's backups.
    * @default keep
    */
   retiredImages: z.enum(["keep", "remove"]).default("keep"),
@@ -346,7 +351,11 @@ export const sharedSchema = z.strictObject({
       mtu: z.number().int().min(1280).max(65_520).default(1450),
       /** Hosts through which traffic leaves the zone. */
       exitNodes: z.array(z.string()).default([]),
-      /** Exit node for all traffic while it is available. Several exit nodes need it for SNAT and the firewall. If you change it, delete the previous host's BGP weight and route map on your router. @default none: all exit nodes share the traffic */
+      /**
+       * Exit node for all traffic while it is available. With several exit nodes, SNAT and the firewall need this
+       * setting. If you change it, delete the previous host's BGP weight and route map on your router. @default none:
+       * all exit nodes share the traffic
+       */
       primaryExitNode: z.string().optional(),
       /** Additional route target to import, such as `65000:1`. The provider accepts only one. */
       routeTargetImport: z
@@ -419,7 +428,7 @@ export function imageStorageOf({ hosts, imageStorage }: SharedConfig["proxmox"],
   return hosts[host]?.imageStorage ?? imageStorage;
 }
 
-/** Returns whether a role on a resource pool reaches the VMs of Orrery's own nodes. Without a pool, it is on all VMs. */
+/** Returns whether a role on `pool` also covers the VMs in `proxmox.pool`. Without a pool, a role covers all VMs. */
 export function hasOwnNodes(pool: string | false | undefined, shared: SharedConfig | undefined): boolean {
   return !pool || `${shared?.proxmox.pool ?? ""}/`.startsWith(`${pool}/`);
 }

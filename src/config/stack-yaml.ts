@@ -92,7 +92,7 @@ export function withIndentedQuotes(text: string): string {
 /** The lexer adds these control characters to the text. */
 const withoutSource: string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
 
-/** Writes a number as its source has it: as a label, `1.30` is not `1.3`. */
+/** Writes a number with its original digits, because a label value such as `1.30` must not become `1.3`. */
 const writtenNumber: ScalarTag = {
   tag: "!written",
   default: true,

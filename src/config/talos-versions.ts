@@ -34,7 +34,7 @@ export const provenTalos = "v1.15.0";
 const firstVersions = {
   /** The host name has its own document, and Talos rejects a name in both places. */
   hostnameDocument: "1.12",
-  /** The API answers during the installation. */
+  /** The Talos API answers while Talos is being installed. */
   answersWhileInstalling: "1.13",
   /** `talosctl version` works in maintenance mode. Source: `rules` in internal/app/machined/pkg/system/services/machined.go. */
   versionInMaintenance: "1.13",
@@ -83,7 +83,7 @@ const firstVersions = {
 
 type TalosFact = keyof typeof firstVersions;
 
-/** @param version such as `v1.14.1`, or `v1.14` for the version whose configuration format a cluster uses */
+/** Returns whether a version, such as `v1.14.1` or the format `v1.14`, has a behavior in `firstVersions`. */
 export function talosHas(version: string, fact: TalosFact): boolean {
   return version.replace(/^v/, "").localeCompare(firstVersions[fact], "en", { numeric: true }) >= 0;
 }

@@ -13,7 +13,8 @@ export function isTokenId(id: string): boolean {
 }
 
 /**
- * Reports an invalid token ID. The schemas do not check this, because a deployed cluster can already have such an ID.
+ * Reports an invalid token ID. The schemas do not check this, because the stack file of a deployed cluster might
+ * already have one.
  */
 export function tokenIdProblems(path: string, id: string | undefined): Problem[] {
   const message = "is not a token ID that Proxmox VE accepts";

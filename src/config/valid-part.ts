@@ -40,7 +40,8 @@ export function indexedPart<S extends z.ZodType>(schema: S, value: unknown): z.o
 
 /**
  * Restores the original list indexes in the paths of problems, because omitting an entry shifts the later ones.
- * @param key that their paths start with. @default none
+ * @param part a result of {@link indexedPart}
+ * @param key prefix of the problems' paths. @default none
  */
 export function withWrittenIndexes(problems: readonly Problem[], part: object | undefined, key = ""): Problem[] {
   const entries = entriesOf(part);

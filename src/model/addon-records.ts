@@ -1,7 +1,7 @@
 /**
  * Orrery's own records of how each add-on was deployed. The Pulumi state has them as outputs of the component
  * `PlatformAddons`, because a refresh overwrites the inputs and outputs of Kubernetes resources with what it finds, and
- * drops a Helm release whose records are gone.
+ * drops a Helm release whose history Secrets are gone.
  */
 import { createHmac } from "node:crypto";
 
@@ -17,7 +17,7 @@ export interface AddonRecord {
   delivery?: string;
 }
 
-/** Identifies an encryption key. */
+/** Salted digest of an add-on's encryption key, which shows whether the key has changed. */
 export interface KeyRecord {
   addon: string;
   salt: string;
@@ -43,9 +43,7 @@ export interface AddonRecords {
   downstream: Record<string, DownstreamRecord>;
 }
 
-/**
- * The records as component outputs. The secret outputs are JSON text, because Pulumi drops empty values from objects.
- */
+/** The records as component outputs. Secret ones are JSON text, because Pulumi drops empty values from objects. */
 export interface RecordOutputs<Secret = string> {
   addonRecords?: AddonRecords["addons"];
   addonValues?: Secret;

@@ -18,7 +18,7 @@ export interface DeployedCanaries extends Canaries {
   isUnfinished?: true;
 }
 
-/** Returns whether nothing is left to do for the planned canaries. */
+/** Returns whether exactly the planned canaries are deployed, and their upgrade has finished. */
 export function hasCanaries(deployed: DeployedCanaries | undefined, planned: Canaries | undefined): boolean {
   const plain = (each?: Canaries) => JSON.parse(JSON.stringify([each?.nodes, each?.release]));
   return !deployed?.isUnfinished && isDeepStrictEqual(plain(deployed), plain(planned));
@@ -29,8 +29,8 @@ export function unfinished(canaries: DeployedCanaries | undefined): DeployedCana
 }
 
 /**
- * Combines the canaries that the state has stored at the start of the last `up` and at the end of the last successful
- * `up`. If they differ, the result is marked as unfinished.
+ * Returns the deployed canaries. The state stores them twice: at the start of each `up`, and at the end of a successful
+ * one. If the two differ, the result has `isUnfinished`.
  */
 export function deployedCanaries(
   started?: DeployedCanaries,

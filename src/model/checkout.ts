@@ -17,7 +17,7 @@ export interface Commit {
 }
 
 export interface SiteCommit extends Commit {
-  /** Newest commit that it shares with the default branch. @default the clone has no default branch */
+  /** Newest commit that this commit shares with the default branch. @default the clone has no default branch */
   base?: string;
   /** Files that its branch has changed since `base`, and their hash. Only set if the `Checkout` has no `content`. */
   changes?: { files: string[]; hash: string };
@@ -25,22 +25,22 @@ export interface SiteCommit extends Commit {
   isDirty: boolean;
 }
 
-/** The parts of a file that have changed since the default branch. They survive a rebase or a squash. */
+/** The parts of a file that a branch has changed. Unlike a commit ID, they survive a rebase or a squash. */
 export interface FileEdits {
-  /** Last commit of the default branch that has changed the file, or its last commit if the file is new. */
+  /** Last commit of the default branch that changed the file. For a new file, the branch's starting point. */
   base: string;
-  /** Keys of settings in a stack file, and ranges of lines in other files. */
+  /** The changed parts: keys of settings in a stack file, and ranges of lines in other files. */
   paths: string[][];
-  /** Hash of their values and of the whole file in `base`, so that a single value cannot be guessed from it. */
+  /** Hash of those parts' new values. It also covers the whole file in `base`, so that no value can be guessed. */
   hash: string;
-  /** Hash of the whole file without its layout. @default it is a stack file */
+  /** Hash of the whole file, ignoring its formatting. @default the file is a stack file */
   unformatted?: string;
-  /** Versions of the file since `base` that the deployed one has replaced. */
+  /** Earlier versions of the file, since `base`, that the deployed version has replaced. */
   replaced: string[];
 }
 
 export interface DeployedFile {
-  /** Start of the ID of its Git blob, `absent`, or `untracked`. */
+  /** The file's content: the start of its Git blob ID, `absent`, or `untracked`. */
   version: string;
   /**
    * Set if the file was reverted to this version, which older checkouts then have in their history too. `count` is how
@@ -64,7 +64,7 @@ export interface DeployedContent {
   recent: string[];
   /** First commit of the repository. @default the clone was shallow */
   root?: string;
-  /** The clone that deployed, and the files that another clone had deployed before it. @default a CI job */
+  /** The Git clone that ran `up`, and the files that other clones had deployed before. @default a CI job ran `up` */
   clone?: { id: string; inherited: DeployedFiles };
 }
 
@@ -76,7 +76,7 @@ export interface Checkout {
   content?: DeployedContent;
 }
 
-/** Names the commit or the version to which the user goes back on purpose, or both with a comma between them. */
+/** Variable that allows an `up` from an older checkout. It names the commit, the version, or both with a comma. */
 export const rollBackVariable = "ORRERY_ROLL_BACK_TO";
 
 export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {

@@ -9,7 +9,8 @@ export class MissingCredential extends Error {}
 export const noContexts = "contexts: {}\n";
 
 /**
- * @param value can also be an encrypted value of a state
+ * Returns a credential as text.
+ * @param value from a state, where it might be missing or still encrypted
  * @param name such as `kubeconfig`
  * @throws MissingCredential unless the value is a text with content
  */

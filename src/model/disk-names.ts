@@ -16,7 +16,7 @@ export function hasKernelName(text: unknown): boolean {
   return kernelNamesIn(text).length > 0;
 }
 
-/** Returns whether a disk can have had a kernel name in another boot. Each driver, such as `sd` or `nvme`, has its own names. */
+/** Returns whether a disk might have had a name in another boot: both are of one driver, such as `sd` or `nvme`. */
 export function canTakeName(disk: string, name: unknown): boolean {
   const driverOf = (path: string): string | undefined => /^\/dev\/(sd|x?vd|nvme|mmcblk)/.exec(path)?.[1];
   return kernelNamesIn(name).some((each) => driverOf(each) === driverOf(disk));

@@ -1,7 +1,7 @@
 /** Label that Cluster API requires on all objects of a cluster. */
 export const clusterLabel = "cluster.x-k8s.io/cluster-name";
 
-/** Namespace of the services for downstream clusters. Their credentials stay out of the clusters' namespaces, which tenants can use. */
+/** Namespace of the services for downstream clusters, which keeps credentials out of the tenants' namespaces. */
 export const servicesNamespace = "downstream-services";
 
 /** Sorts the keys of a value at all levels, by rank and then by name. Lists keep their order. */

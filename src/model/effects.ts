@@ -4,10 +4,15 @@ import { type Refused, type ReportedVerdict, refused, unknown } from "./verdict.
 import type { WaitsFor } from "./waits.ts";
 
 /**
- * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
- * the preview cannot tell whether a node reboots. `new-machine` replaces a machine of a downstream cluster.
- * `irreversible` is an upgrade whose reversal Orrery refuses. `preparation` is what to know or to do before a chart changes.
- * `eviction` is a taint that deletes pods without a drain. `prune` names objects that Argo CD or Flux can delete.
+ * The kinds whose names need an explanation:
+ * - `drain`: includes drains that `up` only performs if it must.
+ * - `wipe`: a machine is reset, but not deleted.
+ * - `new-machine`: a machine of a downstream cluster is replaced.
+ * - `eviction`: a taint deletes pods without a drain.
+ * - `prune`: Argo CD or Flux can delete objects.
+ * - `irreversible`: an upgrade that Orrery will refuse to roll back.
+ * - `preparation`: the user must know or do something before a chart changes.
+ * - `unknown`: the preview cannot tell whether a node reboots.
  */
 export type EffectKind =
   | "reboot"
@@ -78,7 +83,7 @@ export function effectsOfChange(node: string, change: PlannedChange): Effect[] {
   return impacts[change.impact].effects.map((kind) => ({ kind, node, text: `${node}: ${describeChange(change)}` }));
 }
 
-/** Returns undefined if the change is allowed. */
+/** Returns the verdict for a refused or unknown change; undefined if the change is allowed. */
 export function verdictOfChange(node: string, change: PlannedChange): ReportedVerdict | undefined {
   const text = `${node}: ${describeChange(change)}`;
   if (change.impact === "unknown") return unknown(text);
@@ -112,8 +117,8 @@ export function describeUpgrade(upgrade: PlannedUpgrade): string {
 }
 
 /**
- * Returns an upgrade's blockers as provisional refusals. `up` waits for a node that doesn't answer, because an
- * interrupted run can have left it rebooting.
+ * Returns an upgrade's blockers as provisional refusals, with which `up` still starts. It waits for a node that doesn't
+ * answer, because an interrupted run might have left that node rebooting.
  */
 export function verdictsOfUpgrade({ blockers }: PlannedUpgrade): Refused[] {
   return blockers.map((problem) => refused(`the upgrade is blocked: ${problem}`, { isProvisional: true }));
@@ -134,10 +139,13 @@ export interface Meaning {
   /** Set it with {@link meaningOf}, which adds its effects. @default the warning is not from a guard */
   verdict?: ReportedVerdict;
   /**
-   * With `postponed`, a later run must do some work, and `nodes` can be off on purpose. `lost-vm` needs a refresh.
-   * `unchecked-nodes` needs a deployment even without changes. With `broken-node`, no wait makes `nodes` ready.
-   * With `refused-plan`, the preview fails after its plan. With `pending-backup`, a later `up` must start a backup.
-   * With `pending-release`, the preview includes edits that the stack `shared` has not published.
+   * - `postponed`: a later run must do some work, and `nodes` might be off on purpose.
+   * - `lost-vm`: the state needs a refresh.
+   * - `unchecked-nodes`: `up` must run even if the preview shows no changes.
+   * - `broken-node`: `nodes` won't become ready by waiting.
+   * - `refused-plan`: the preview fails after it has shown its plan.
+   * - `pending-backup`: a later `up` must start a backup.
+   * - `pending-release`: the preview includes edits that the stack `shared` has not published.
    * @default none
    */
   reason?:

@@ -22,9 +22,7 @@ export interface Subnet {
   gateway: string;
 }
 
-/**
- * Addresses, numbers and names of a cluster. In lists of ranges, the primary family is first.
- */
+/** Addresses, numbers and names of a cluster. In lists of ranges, the primary family is first. */
 export interface AddressPlan {
   clusterId: number;
   clusterName: string;
@@ -32,13 +30,9 @@ export interface AddressPlan {
   nodeSubnets: Subnet[];
   /** Subnets behind a router, for bare-metal workers. @default none */
   otherSubnets?: Subnet[];
-  /**
-   * Address of the Kubernetes API: a virtual IP that moves between control planes, or the only control plane's address.
-   */
+  /** Address of the Kubernetes API: a virtual IP, or the address of the only control plane node. */
   vip: string;
-  /**
-   * True if control planes have no virtual address, so that `vip` is the first control plane's address. @default false
-   */
+  /** True if there is no virtual IP, so that `vip` is the first control plane node's address. @default false */
   hasNoVip?: boolean;
   /** `https://[fd00:101::10]:6443` */
   endpoint: string;
@@ -50,9 +44,7 @@ export interface AddressPlan {
   dnsServiceAddresses: string[];
   /** In CIDR notation, or as `first-last`. */
   loadBalancerRanges: string[];
-  /**
-   * The real ranges, if `loadBalancerRanges` has a placeholder for a Sveltos template. @default it has no placeholder
-   */
+  /** The real ranges, if `loadBalancerRanges` has a placeholder for a Sveltos template. @default it has none */
   ownLoadBalancerRanges?: string[];
   /** Empty in mode `external`. */
   loopbackRanges: string[];
@@ -110,7 +102,7 @@ export interface NodePlan {
   metal?: MetalLink & {
     /** Address for the first configuration, while Talos is in maintenance mode. */
     maintenanceAddress: string;
-    /** Stack whose Tinkerbell boots the machine while it is empty. @default none */
+    /** Stack whose Tinkerbell boots the machine over the network while no Talos is installed. @default none */
     netboot?: string;
     installDisk: string | Record<string, string>;
     extensions: string[];
@@ -156,15 +148,15 @@ export interface PublishedImage {
   /** Installer image for `machine.install.image`; with a digest if an Image Factory has built it. */
   installer: string;
   /**
-   * Installer of downstream clusters, with a digest. Undefined if the release was published when they had none, because
-   * another reference would replace their machines.
+   * Installer of downstream clusters, with a digest. Undefined if `installer` was first published without this field,
+   * because a new reference would replace the downstream machines.
    */
   downstreamInstaller?: string;
   /** File ID by host: `resources:iso/talos-v1.11.5-<schematic>-nocloud-amd64.iso`. */
   fileIds: Record<string, string>;
   /** Installers of bare-metal machines by node name; only in the outputs of cluster stacks. */
   metalInstallers?: Record<string, string>;
-  /** The same for VMs whose extensions differ from the release. */
+  /** Like `metalInstallers`, for VMs whose extensions differ from the release's. */
   vmInstallers?: Record<string, string>;
 }
 
@@ -180,9 +172,9 @@ export interface SharedFacts {
 
 export const defaultDnsDomain = "cluster.local";
 
-/** A release with the Cilium that one cluster gets. */
+/** A release in which `cilium` is the version of one cluster, which can override that of the release. */
 export interface ClusterRelease extends Release {
-  /** Version in the release itself. @default `cilium` */
+  /** Cilium version before that override. @default `cilium` */
   ciliumOfRelease?: string;
 }
 
@@ -270,7 +262,7 @@ export interface DeployedNode {
    * since. @default unknown
    */
   formerDisks?: VmPlan["disks"];
-  /** Disks in the VM's state that are not proven to be Orrery's. The stack file can name them. @default none */
+  /** Disks in the VM's state that Orrery might not have created. The stack file can list them. @default none */
   unprovenDisks?: VmPlan["disks"];
   /** Whether the deletion of the VM keeps the volumes that have its ID, but are not its disks. @default false */
   keepsUnreferenced?: true;
@@ -279,7 +271,7 @@ export interface DeployedNode {
   smallVolumes?: SmallVolumes;
   /** The VM's cloud-init drive. @default it is not a file */
   cloudInitFile?: { storage: string; format: string };
-  /** Interface of a missing disk at which a refresh has read the volume of a pod. @default none */
+  /** Interface at which the state has a pod's volume in place of the VM's own missing disk. @default none */
   takenDisk?: string;
   /** Lists of devices in which the provider has read an empty entry. @default none */
   gaps?: ("disks" | "networkDevices")[];
@@ -313,18 +305,22 @@ export interface DeployedNode {
   bootGateway?: string;
   /** Addresses of the VM's cloud-init drive. @default unknown */
   bootAddresses?: string[];
-  /** Address that the last `up` has started to give it. @default none */
+  /** New address to which the last `up` has started to move the node. @default none */
   nextAddress?: string;
-  /** Whether it gets Talos' own NTP server if the stack file names none. @default only if it has no configuration yet */
+  /**
+   * Whether the node's configuration may omit the NTP server if the stack file names none. Older nodes keep Talos'
+   * default server written out. @default only if the node has no configuration yet
+   */
   allowsDefaultTime?: true;
-  /** Whether an `up` has started to enlarge a disk while it had a volume with `maxSizeGiB`. @default false */
+  /** Whether an `up` has started to enlarge a disk while the node had a volume with `maxSizeGiB`. @default false */
   growsVolumes?: true;
   /** Its own partitions for etcd, containerd, the kubelet or the logs that were created with `diskEncryption`. @default none */
   encryptedPartitions?: string[];
-  /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
+  /** Digests of the non-secret values in the node's patches at the last `up`. @default none are known */
   publicValues?: string;
   /**
-   * Form of the node's patches, as stored by the last `up` that began to change it. @default the form must be guessed
+   * Version of Orrery's own patches on the node (see `RecordedForm`), as stored by the last `up` that began to change
+   * it. @default the form must be guessed
    */
   patchForm?: FormRecord;
   /** SHA-256 of the machine configuration that was last applied. */
@@ -343,8 +339,8 @@ export interface RecordedForm {
 
 export interface FormRecord extends RecordedForm {
   /**
-   * Hash of the configuration before the `up` that stored this form, and its form if that was stored too. @default it
-   * had the same form, or the node is new
+   * The node's configuration before the `up` that stored this form: its hash, and its form if that was stored.
+   * @default that configuration had the same form, or the node is new
    */
   replaces?: { hash: string; form?: RecordedForm };
 }
@@ -369,7 +365,7 @@ export interface Versions {
 /** An add-on's chart in the state of a stack. */
 export interface DeployedChart {
   delivery: string;
-  /** The values that run: a refresh can have read them. @default unknown */
+  /** Chart values that are in effect, which a refresh might have read from the cluster. @default unknown */
   values?: Record<string, unknown>;
   /** Outputs of the Helm release, or of the object that gives Argo CD, Flux or Sveltos the values. */
   resource?: Record<string, unknown>;
@@ -433,7 +429,7 @@ export interface Deployed {
   release?: DeployedRelease;
   /** URL of the Kubernetes API since the last successful `up`. @default unknown */
   endpoint?: string;
-  /** First endpoint, since an `up` has started to change it. @default `endpoint` */
+  /** The original endpoint, which stays the token issuer once an `up` changes the endpoint. @default `endpoint` */
   tokenIssuer?: string;
   /** Downstream clusters that Pulumi applies, by name. @default none */
   downstream?: ReadonlyMap<string, DeployedDownstream>;
@@ -443,7 +439,7 @@ export interface Deployed {
   canaries?: DeployedCanaries;
   /** Whether the upgrade is paused although the new release changes nothing on the canary nodes. @default false */
   isReleasePaused?: true;
-  /** Whether the nodes depend on Cilium in the state, and not Cilium on the nodes. @default false */
+  /** Whether the state has the usual order reversed, so that the nodes depend on Cilium. @default false */
   isCiliumFirst?: true;
   /** Whether the last `up` encrypted snapshots with a password that anyone can compute. @default false */
   hasPublicSnapshots?: true;
@@ -457,7 +453,7 @@ export interface Deployed {
   vmRecords?: VmRecords;
   /** Number of interrupted upgrades that the user has reverted. @default 0 */
   reverts?: number;
-  /** Time of the last repair that an `up` without other changes to nodes has begun. @default none */
+  /** Time at which an `up` last began to repair nodes without changing them otherwise. @default none */
   lastRepair?: string;
   /** Durations of the last upgrade that was not interrupted. @default unknown */
   upgradeTimes?: UpgradeTimes;
@@ -473,7 +469,7 @@ export interface Deployed {
   namespaceOf?: (addon: string) => string | undefined;
   /** Returns the administrator's access to Talos. A function, so that the secret cannot appear in outputs or logs. */
   talosconfig?: () => string;
-  /** The same for Kubernetes. */
+  /** Like `talosconfig`, for Kubernetes. */
   kubeconfig?: () => string;
 }
 

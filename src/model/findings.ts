@@ -30,7 +30,6 @@ const creatorOf =
   (kind: Finding["kind"]) =>
   (text: string, details?: Details): Finding => ({ kind, text, ...details });
 
-/** Creates findings. */
 export const finding = { refusal: creatorOf("refusal"), warning: creatorOf("warning"), unknown: creatorOf("unknown") };
 
 /** Returns a refusal for each problem that is not undefined or empty. */

@@ -4,20 +4,20 @@ import { types } from "./resource-types.ts";
 import { errorOf, type ReportedVerdict, refusedIf, stopsRun, type Verdict } from "./verdict.ts";
 
 /**
- * The meaning of a guard's verdicts. They also apply to a push of rendered files to Git, because Argo CD and Flux apply
- * a commit without any guard.
+ * Defines what a guard's verdicts stop. That includes a push of rendered files to Git, because Argo CD and Flux apply a
+ * commit without any guard.
  */
 interface Policy {
   /** With `waitsForGit`, a refusal stops `up`, but neither `render` nor a push, because the commit resolves it. */
   refusal: "stops" | "waitsForGit";
   /**
-   * A missing answer never permits a step that deletes or takes over. For a guard of the plan, it also stops these:
+   * The effect if the guard gets no answer from the system that it checks. That never permits a step that deletes or
+   * takes over. For a guard of the plan, it also stops these:
    * - `stopsPreview`: a push, `up` before its first change, and a preview.
    * - `stops`: a push, and `up` before its first change.
    * - `stopsPush`: a push. `up` starts, and its step waits for the answer.
    * - `askedAgain`: nothing, because the step checks again.
    * - `reported`: nothing, because the step neither deletes nor takes over anything.
-   *
    * For a hook, `up` always starts, so only the effect on a push applies.
    */
   unknown: "stopsPreview" | "stops" | "stopsPush" | "askedAgain" | "reported";
@@ -29,7 +29,7 @@ const strict: Policy = { refusal: "stops", unknown: "stops" };
 const proven: Policy = { refusal: "stops", unknown: "stopsPreview" };
 /** A step of `up` waits for the answer, but Argo CD and Flux would not. */
 const awaited: Policy = { refusal: "stops", unknown: "stopsPush" };
-/** The harm needs a step of `up`, which can also be the repair of the system that does not answer. */
+/** Only a step of `up` can do the harm, and that step checks again. The run might repair the silent system. */
 const atStep: Policy = { refusal: "stops", unknown: "askedAgain" };
 /** The step neither deletes nor takes over anything, and must stay possible during an outage. */
 const advisory: Policy = { refusal: "stops", unknown: "reported" };
@@ -54,7 +54,8 @@ export interface GuardEntry extends Policy {
    */
   preview?: "warns" | "fails" | "ends";
   /**
-   * A destroy and an update with `--target` pass this guard of the plan. The update is refused at these steps instead.
+   * If set, a refusal by this plan guard doesn't stop a destroy, or an update with `--target`, from starting. Such an
+   * update only fails when it gets to one of these steps.
    * @default the guard stops every run
    */
   affects?: AffectedSteps;
@@ -85,7 +86,10 @@ const affecting = (components: string[], entry: GuardEntry, operations?: Operati
   affects: { components, operations },
 });
 
-/** All guards, grouped by when they run. Their names are part of the JSON output. */
+/**
+ * All guards, grouped by when they run. Their names are part of the JSON output. An entry has the form `<effect on a
+ * preview>(policy, stake, refused change)`, and `affecting` adds its `affects`.
+ */
 export const guardGroups = {
   /** These guards compare the stack file with the state, in the steps of src/program/plan/plan.ts. */
   settings: {
@@ -417,7 +421,7 @@ export type GuardName<Group extends keyof Groups = keyof Groups> = { [Each in Gr
 
 export const guards: Record<GuardName, GuardEntry> = Object.assign({}, ...Object.values(guardGroups));
 
-/** Returns the policy of a verdict. One without a guard is about a node or an unchecked chart, and gets `atStep`. */
+/** Returns the guard's policy. A verdict about a node or an unchecked chart has no guard, and gets `atStep`. */
 function policyOf({ guard }: ReportedVerdict): Policy {
   return guard === undefined ? atStep : (guards[guard as GuardName] ?? strict);
 }
@@ -428,8 +432,8 @@ export function waitsForGit(verdict: ReportedVerdict): boolean {
 }
 
 /**
- * Returns whether a verdict is a missing answer that must stop a push. It need not if a setting allows the loss of the
- * data.
+ * Returns whether a verdict is a missing answer that must stop a push. It doesn't if a setting allows the loss of the
+ * data that the guard could not check.
  */
 export function needsAnswerBeforePush(verdict: ReportedVerdict): boolean {
   return verdict.kind === "unknown" && !verdict.losesData && pushNeedsAnswer(policyOf(verdict));
@@ -489,6 +493,7 @@ export function reasonsIn(verdicts: readonly Verdict[]): string {
 }
 
 /**
- * Name prefix of the probe resource in a refused preview. The underscore prevents a collision with a cluster's name.
+ * Name prefix of the probe resource with which a refused preview finds out whether it previews a whole update. The
+ * underscore prevents a collision with a cluster's name.
  */
 export const probePrefix = "refused_";

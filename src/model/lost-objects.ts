@@ -1,7 +1,7 @@
 /**
  * Finds and recognizes an object that was created although the response to the request was lost. The Orrery CLI adopts
  * such an object (`src/cli/state-repair`), and under plain Pulumi the program deletes it (`src/proxmox/leftovers.ts`).
- * Both leave all other objects unchanged.
+ * Neither touches an object that isn't recognized here.
  */
 import { isObject } from "../config/is-object.ts";
 import { settingsIn } from "./api-settings.ts";
@@ -26,8 +26,8 @@ interface ObjectType {
    */
   marks?: string[];
   /**
-   * For objects that the program reads from Proxmox VE itself. The program recognizes VMs by asking their nodes
-   * instead.
+   * How the program reads the object from the Proxmox VE API. VMs have no entry, because the program recognizes them by
+   * asking their Talos nodes.
    */
   api?: {
     /** Returns where the object is, or the list that contains it. */
@@ -92,6 +92,7 @@ export function marksOf(type: string): string[] | undefined {
   return objectTypes[type]?.marks;
 }
 
+/** Returns the ID that a resource's object has once it is created; undefined if the inputs do not determine it. */
 export function identityOf(resource: Resource, resources: Resource[]): string | undefined {
   const inputs = resource.inputs ?? {};
   if (resource.type === types.vm && inputs.template === true) return text(resource.id) ?? text(inputs.vmId);

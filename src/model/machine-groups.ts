@@ -21,8 +21,8 @@ export interface MachineGroup extends Pick<DownstreamClusterConfig, "cores" | "m
 }
 
 /**
- * Name of the worker pool of a cluster that defines no pools. Its MachineDeployment always exists, if only without
- * machines.
+ * Name of the worker pool of a cluster that defines no pools. This pool's MachineDeployment exists in every cluster,
+ * possibly with 0 replicas.
  */
 export const defaultPool = "wk";
 

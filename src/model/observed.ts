@@ -14,14 +14,14 @@ export interface ObservedNode extends DeployedNode {
     maintainedHost?: string;
     /** Whether `shutdown` has stopped it. */
     isShutDown: boolean;
-    /** Whether it runs, but still has the tag that the command `shutdown` sets. @default false */
+    /** Whether the VM runs, but still has the tag that the command `shutdown` sets. @default false */
     hasOldMark?: true;
   };
   /** Whether a bare-metal machine outside the planned subnets no longer runs at its address. @default false */
   isReset?: true;
   /** Whether it runs at `nextAddress`, although the state still has the old one. @default false */
   hasMoved?: true;
-  /** Its `maintenanceAddress`, if it runs there with its configuration. @default it does not */
+  /** The node's `maintenanceAddress`, if it is already configured but still runs there. @default it does not */
   foundAt?: string;
 }
 

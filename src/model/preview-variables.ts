@@ -14,8 +14,9 @@ export const strictVariable = "ORRERY_FAIL_ON_REFUSAL";
 export const afterSharedVariable = "ORRERY_AFTER_SHARED";
 
 /**
- * With `certain`, a preview passes if a repair by `up`, or the push that precedes it, can resolve the refusal. With
- * `decisions`, it only fails for open decisions: risks that the user must fix or accept in the stack file.
+ * The refusals that fail a preview. With `certain`, a preview passes if a repair by `up`, or the push that precedes it,
+ * can resolve the refusal. With `decisions`, it only fails for open decisions: risks that the user must fix or accept
+ * in the stack file.
  */
 export type FailingRefusals = "none" | "decisions" | "certain" | "all";
 
@@ -23,7 +24,7 @@ function isEnabled(variable: string, env: NodeJS.ProcessEnv = process.env): bool
   return !["", "0", "false"].includes(env[variable] ?? "");
 }
 
-/** Returns undefined if the variable is not set. */
+/** Reads `ORRERY_FAIL_ON_REFUSAL`; undefined if it is not set. */
 export function failingRefusals(env: NodeJS.ProcessEnv = process.env): FailingRefusals | undefined {
   if (!env[strictVariable]) return undefined;
   if (env[strictVariable] === "certain") return "certain";
@@ -32,9 +33,9 @@ export function failingRefusals(env: NodeJS.ProcessEnv = process.env): FailingRe
 
 /**
  * Returns the refusals that fail a preview of plain Pulumi. The preview inside `pulumi up` usually leaves refusals to
- * the checks before the update's first change, with two exceptions: only the engine knows the steps of a selection such
- * as `--target`, and only the user can answer a decision. With `--refresh`, the guards see an outdated state, which
- * only the update corrects.
+ * the checks before the update's first change, but it fails for an open decision, which only the user can answer. With
+ * a selection such as `--target`, it fails for all certain refusals, because only the preview knows the selected steps.
+ * With `--refresh`, it never fails, because the guards see an outdated state that only the update corrects.
  */
 export function failingRefusalsOf(command: EngineCommand, env: NodeJS.ProcessEnv = process.env): FailingRefusals {
   const { verb, selection, refreshes } = command;

@@ -78,7 +78,10 @@ function commandIn([word, ...rest]: readonly string[]): string | undefined {
   return commandIn(rest.slice(takesValue ? 1 : 0));
 }
 
-/** Returns whether a line that was split at spaces can show the wrong verb: a word in a path or a message before it. */
+/**
+ * Returns whether a command line that was split at spaces might show the wrong verb, because a path or a message before
+ * the real verb contains a word such as `up`.
+ */
 export function hasUnclearVerb(words: readonly string[]): boolean {
   return !verbs.has(words[0] ?? "") && new Set(words.flatMap((word) => verbs.get(word) ?? [])).size > 1;
 }

@@ -23,7 +23,7 @@ export const types = {
   serial: "orrery:index:Serial",
   /** Is in a state until a rotation of certificate authorities has finished. */
   rotation: "orrery:index:Rotation",
-  /** Is in a state once the cluster has got new keys. */
+  /** Has the passwords of earlier backups, once `recover --new-keys` has given the cluster new keys. */
   earlierKeys: "orrery:index:EarlierKeys",
   /** Is in a state until its import is complete. */
   unfinishedImport: "orrery:index:UnfinishedImport",

@@ -1,4 +1,7 @@
-/** The marks around secret values. Source: `specialSigKey` and `specialSecretSig` in @pulumi/pulumi, runtime/rpc. */
+/**
+ * Pulumi marks a secret by wrapping its value in an object with these signatures. Source: `specialSigKey` and
+ * `specialSecretSig` in @pulumi/pulumi, runtime/rpc.
+ */
 import { isObject } from "../config/is-object.ts";
 
 /** Key that marks special values, such as secrets and assets. */

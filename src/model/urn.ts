@@ -74,12 +74,12 @@ export function providerNameOf(reference: string): string | undefined {
   return reference.split("::").at(-2);
 }
 
-/** Returns whether a resource is the step that only changes when `up` repairs nodes. */
+/** Returns whether a resource is the command `<cluster>-repairs`, which only changes when `up` repairs nodes. */
 export function isRepairStep(urn: string): boolean {
   return fullTypeOf(urn) === types.localCommand && nameOf(urn).endsWith("-repairs");
 }
 
-/** Returns whether a resource is the step that stands for the upgrade of a cluster. */
+/** Returns whether a resource is the command `<cluster>-upgrade`, whose hook upgrades the cluster. */
 export function isUpgradeStep(urn: string): boolean {
   return isPartOf(urn, types.talosCluster, types.localCommand) && nameOf(urn).endsWith("-upgrade");
 }

@@ -32,16 +32,16 @@ export interface VmRecord {
   ipConfig?: string;
   /** Its disks, including detached ones. @default they are not proven yet */
   disks?: RecordedDisk[];
-  /** Unused volumes that it had before its first record, or that a move to another storage has left. @default none */
+  /** Unused volumes from before the VM's first record, or left by a move to another storage. @default none */
   spareVolumes?: string[];
   /**
-   * Sizes that its disks had when they left those volumes. @default there are none, or Orrery 1.8 has written the
-   * record
+   * Sizes that the VM's disks had when a move left `spareVolumes` behind, to recognize those volumes. @default there
+   * are none, or Orrery 1.8 has written the record
    */
   formerSizesGiB?: number[];
   /** Its other devices, such as `usb mapping=zigbee`, apart from NICs. @default they are not recorded yet */
   devices?: string[];
-  /** Whether an `up` can have created another VM in its place, and failed before it recorded that one. @default false */
+  /** Whether an `up` might have replaced this VM, and failed before it recorded the new one. @default false */
   mayBeReplaced?: true;
 }
 
@@ -58,7 +58,7 @@ export interface VmRecords {
 
 export const noVmRecords: VmRecords = { revision: 0, vms: {} };
 
-/** @param stored in the order in which a run writes them */
+/** Returns the records with the highest revision, and of those the last. @param stored in the order of writing */
 export function newestVmRecords(stored: readonly (VmRecords | undefined)[]): VmRecords | undefined {
   const known = stored.filter((each): each is VmRecords => typeof each?.revision === "number");
   return known.toSorted((a, b) => a.revision - b.revision).at(-1);

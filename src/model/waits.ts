@@ -1,6 +1,6 @@
 /**
- * A change that `up` leaves out for now, because it must first work on the cluster in the setting `after`, or on the
- * canary nodes.
+ * A change that `up` leaves out for now, because the change must first prove itself on the cluster in the setting
+ * `after`, or on the canary nodes.
  */
 export interface WaitsFor {
   /** The cluster in `after`. Absent for the reason `canaries`. */

@@ -127,7 +127,7 @@ export class Cluster extends pulumi.ComponentResource {
     const hold = holdProgram();
     try {
       const cluster = args && unlessLost(() => plainArguments(name, args));
-      // The run reports its error, unless it has an earlier one.
+      // Avoid an unhandled rejection. `runInSite` reports invalid arguments, unless it fails earlier.
       awaitedLater(cluster);
       const onComponents = (components: Components): void => {
         // The checks have passed. Commands read the arguments instead of a stack file, even if this run fails later.

@@ -37,6 +37,7 @@ export interface OpenedStack {
 }
 
 /**
+ * Reads the state, connects to the hosts, and runs the guards that need no plan.
  * @throws pulumi.RunError if a flag, an older checkout, a wrong endpoint or a condition of the cluster forbids the run
  */
 export async function openStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<OpenedStack> {

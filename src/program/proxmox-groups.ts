@@ -22,15 +22,13 @@ export interface ConnectedGroup extends GroupProvider {
 }
 
 export interface ProxmoxGroups {
-  /**
-   * The current groups, including hosts that have left the stack file but still have resources. Empty without hosts.
-   */
+  /** The groups in the stack file. Their `hosts` include removed hosts that still have resources in the state. */
   groups: ConnectedGroup[];
   /** Groups that have left the stack file. Pulumi deletes their resources with the providers in the state. */
   former: { suffix: string; api: ProxmoxApi }[];
 }
 
-/** @throws pulumi.RunError before the state gets a wrong endpoint */
+/** Creates a provider for each group. @throws pulumi.RunError for a wrong endpoint, before the state can store it */
 export async function connectGroups(shared: SharedConfig, state: StoredResources): Promise<ProxmoxGroups> {
   const stored = storedGroups(state);
   const named = usesProxmox(shared) ? nameGroups(hostGroups(shared.proxmox), stored) : [];
@@ -48,7 +46,7 @@ export async function connectGroups(shared: SharedConfig, state: StoredResources
   );
   const groups = named.map((group) => {
     const before = stored.find(({ name }) => name === group.name);
-    // Also ask for the Proxmox cluster's members: HA can have moved a VM to a host that the stack file has never had.
+    // Include the Proxmox cluster's members, because HA can move a VM to a host that was never in the stack file.
     const members = [...(before?.hosts ?? []), ...(check?.members.get(group.hosts[0] ?? "") ?? [])];
     const hosts = [...new Set([...group.hosts, ...members.filter((host) => removed.has(host))])];
     const silence = check?.silent.get(hosts[0] ?? "");

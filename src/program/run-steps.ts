@@ -42,7 +42,9 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
   opened?(options: ProgramOptions): void;
   /** Returns a function that says why the cluster must not be destroyed. */
   destroyCheck?(state: StoredResources, config: ClusterConfig | undefined): () => Promise<string | undefined>;
-  /** Registers again what the feature has stored in the state, so that it survives even if the plan is refused. */
+  /**
+   * Registers again what the feature has stored in the state, so that the data survives even if the plan is refused.
+   */
   keep?(stack: string, run: ClusterRun): Promise<void>;
 
   // 2. Plan
@@ -54,7 +56,7 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
 
   /** The feature's safety checks for an `up`, which run in the order of src/model/guards.ts. */
   guards?: PlanGuards;
-  /** Those of its guards that also run in an import. */
+  /** The names in `guards` that also run in an import. */
   importGuards?: readonly GuardName<"plan">[];
   /**
    * Returns the risks that the user must fix or accept in the stack file, and that only the running cluster reveals. It
@@ -74,16 +76,18 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
   clusterArgs?(plan: CheckedPlan): Partial<TalosClusterArgs>;
   /** Returns the settings of each downstream cluster that can't change, which `PlatformAddons` stores in the state. */
   records?(plan: CheckedPlan): AddonRecords["downstream"];
-  /** Returns the arguments of `PlatformAddons`, with its own changes. */
+  /** Returns the arguments of `PlatformAddons`, as the feature has changed them. */
   platformArgs?(args: PlatformAddonsArgs, plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs;
-  /** Prepares its own component, and returns the function that creates it after the four others. */
+  /** Returns a function that creates the feature's component. It is called after the core's four components exist. */
   component?(plan: CheckedPlan, components: Components, place: Placement): (() => void) | undefined;
 
   // 5. Apply
 
   /** Runs when the engine may begin to change the resources. Tests with mocks skip it. */
   applying?(plan: CheckedPlan, components: Components): void;
-  /** Returns its outputs of the cluster's stack. Add their names to src/program/cluster/record.ts. */
+  /**
+   * Returns the outputs that the feature adds to the cluster's stack. Add their names to src/program/cluster/record.ts.
+   */
   outputs?(plan: CheckedPlan, components: Components): Outputs;
   /** Returns why volumes are unusable after the nodes have changed. */
   volumeCauses?(plan: CheckedPlan, cluster: ReturnType<typeof runningCluster>): Later<Cause[]>;
@@ -92,7 +96,9 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
 
   /** Runs after the guards have passed. */
   sharedChecked?(begun: Begun): void;
-  /** Returns its outputs, with undefined for absent ones and without secrets. A destroy skips it. */
+  /**
+   * Returns the feature's stack outputs, which must not be secret; undefined for an absent one. A destroy skips this.
+   */
   sharedOutputs?(state: StoredResources, files: StackFiles): Promise<Outputs>;
 }
 

@@ -112,7 +112,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
 /**
  * Creates the resources that all clusters share: boot images of all releases, SDN zone, firewall of the data center,
  * PCI mappings.
- * @param project folder of the project, its state, and files in the drives of VMs. Without it, images are not verified
+ * @param project folder of the project, its state, and files in the drives of VMs. Without this argument, images are
+ * not verified
  */
 export async function shared(
   config: SharedConfig,
@@ -152,7 +153,7 @@ export async function shared(
 
   await preflight?.run();
 
-  // The output only exists once all images do, because other stacks use them.
+  // The output `images` waits for all images, so that no cluster's stack uses one that doesn't exist yet.
   const pinned = pulumi.all(images).apply(() => pinnedImages(config, published, records));
   const retiredReleases = Object.fromEntries(
     Object.values(retired).map(({ releaseName, release }) => [releaseName, release]),
@@ -176,7 +177,7 @@ function publishImages(
 ): pulumi.Output<PublishedImage>[] {
   const publish = (name: string, args: Omit<TalosImageArgs, "use">) =>
     new TalosImage(`talos-${name}`, { ...args, use: "publish" }).ready;
-  // Without hosts, an image only registers its schematic.
+  // For `otherFactories`: a `TalosImage` without hosts only registers its schematic with the Image Factory.
   const noHosts = { ...config.proxmox, hosts: {}, storages: {} };
   return [
     ...Object.entries({ ...current, ...retired }).map(([name, { releaseName, release }]) =>

@@ -105,9 +105,9 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
   const run = commandRun.getStore();
   // `exec --lab` sets this working folder, so that the lab's charts, checksums and snapshots stay out of the site.
   const work = process.env.ORRERY_LAB_WORK;
-  // The working copy lacks the patch files that only the arguments of `Cluster` name, so read the site itself.
+  // A working copy of the site lacks patch files that only the arguments of `Cluster` name, so read the original.
   const source = own?.cluster === undefined ? undefined : (run?.project ?? folder);
-  // `recover` sets both when it runs a user's own program.
+  // `orrery recover` sets these two variables when it runs a user's own program.
   const copies = process.env.ORRERY_FILE_COPIES;
   const recovery = JSON.parse(process.env.ORRERY_RECOVERY || "null");
   const mode: Mode = recovery ? { ...recovery, kind: "recover" } : { kind: "up" };

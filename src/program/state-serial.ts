@@ -10,8 +10,9 @@ import { whenOutputsRegistered } from "../operations/sdk-patches/stored-outputs.
 
 /**
  * Stores the serial in the Pulumi state: a counter that each deployment raises, so that an outdated copy of the state
- * can be detected. It is an output, so raising it shows as no change, and `up --target` stores it too. The resource
- * keeps its outputs until the program registers new ones. It has no dependencies, so a destroy deletes it last.
+ * can be detected. The serial is an output of this resource, so a new value shows as no change, and `up --target`
+ * stores it too. The resource keeps its outputs until the program registers new ones. It has no dependencies, so a
+ * destroy deletes it last.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step.go (`SameStep.Apply`); step_generator.go
  * (`ScheduleDeletes`).
  */
@@ -38,7 +39,7 @@ export class StateSerial extends pulumi.ComponentResource {
     }
   }
 
-  /** Does nothing in a preview, or after {@link keep}. */
+  /** Stores the next serial. Does nothing in a preview, or after {@link keep}. */
   raise(): Promise<void> {
     if (!this.isSet) this.value = nextSerial(this.value);
     return this.register();

@@ -30,8 +30,8 @@ export class ProxmoxApi {
   private connection?: Promise<Connection>;
 
   /**
-   * @param env variables of the provider, or a function that reads them for the first request.
-   * @default those of this process and of the current stack, which hooks cannot read
+   * @param env variables of the provider, or a function that reads them for the first request. @default those of this
+   * process and the stack's configuration, which is read now because hooks cannot read it
    */
   constructor(
     server: ProxmoxServer,

@@ -19,7 +19,7 @@ const readAttempts = 3;
 
 class MissingVariable extends Error {}
 
-/** Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
+/** Logs in once, and retries a GET if its connection breaks. Source: pve.proxmox.com/wiki/Proxmox_VE_API. */
 export class Connection {
   private readonly group: HostGroup;
   private readonly env: Variables;

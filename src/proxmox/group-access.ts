@@ -1,6 +1,6 @@
 /**
  * Selects and checks the API endpoints of a site. A group is the set of hosts behind one endpoint: a Proxmox cluster or
- * a standalone host. Some groups can be down.
+ * a standalone host. One group can be down while the others work.
  */
 import { messageOf } from "../model/message.ts";
 import { hasStatus } from "../model/request-error.ts";

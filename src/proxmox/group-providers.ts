@@ -3,7 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 /** The Pulumi provider for a group: the Proxmox hosts that have the same API endpoint. */
 export interface GroupProvider {
   hosts: string[];
-  /** Ends the names of resources that exist once for each group. It must never change. */
+  /** Appended to the names of resources that exist once for each group. It must never change. */
   suffix: string;
   /** @default the provider of the component */
   provider?: pulumi.ProviderResource;

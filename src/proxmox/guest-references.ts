@@ -1,5 +1,6 @@
 /**
- * Finds the guests that refer to a VNet or a file. Proxmox VE deletes both without asking, and such a guest no longer starts.
+ * Finds the guests that refer to a VNet or a file. Proxmox VE allows deleting either while it is in use, and the guest
+ * then no longer starts.
  * Source: github.com/proxmox/pve-network, src/PVE/Network/SDN/VnetPlugin.pm (`on_delete_hook` only looks for subnets);
  * github.com/proxmox/pve-manager, PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`).
  */

@@ -35,7 +35,7 @@ interface VmLegacyState {
 
 type Bag = Record<string, unknown>;
 
-/** Types of the resources whose objects are deleted. */
+/** Types of the resources whose leftover objects are deleted. */
 const cleared: string[] = [types.vm, types.firewallRules, types.subnet, types.vnet, types.sdnZone, types.sdnController];
 
 /**
@@ -52,7 +52,7 @@ export class Leftovers {
 
   /**
    * @param urns of all resources in the state; without any, nothing is left from an interrupted run
-   * @param beforeDeletion the last step before the provider deletes a VM, which can refuse that
+   * @param beforeDeletion runs last before the provider deletes a VM, and throws to refuse the deletion
    */
   constructor(urns: readonly string[], api: ProxmoxApi, beforeDeletion: pulumi.ResourceHookFunction) {
     this.urns = new Set(urns.map(withoutCluster));
@@ -128,8 +128,8 @@ export class Leftovers {
   }
 
   /**
-   * Disables the firewall of a VM before its network devices use it again. The provider has deleted the rules but not the
-   * options, which would drop all packets until the rules exist.
+   * Disables a VM's firewall before an update sets `firewall` on its NICs again. When the firewall was turned off, the
+   * provider deleted its rules but left its DROP policy, which would now drop all packets until the rules are back.
    */
   private async disableFirewall({ oldOutputs = {}, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
     const isUsed = ({ networkDevices }: Bag) =>
@@ -168,8 +168,8 @@ export class Leftovers {
 
   /**
    * Creates an empty VM in the place of a missing one. The provider fails to delete a VM that no longer exists, for
-   * example because the run that has deleted it was interrupted. The next run recognizes it by its description
-   * if this deletion fails too.
+   * example because the run that has deleted it was interrupted. If this deletion fails too, the next run recognizes
+   * the empty VM by its description.
    * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmDelete`).
    */
   private async replaceMissing(resource: string, { nodeName, vmId, name, poolId }: Bag): Promise<void> {

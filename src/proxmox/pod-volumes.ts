@@ -11,8 +11,8 @@ import { isPodVolume } from "./vms/vm-changes.ts";
 import type { Setting } from "./vms/vm-control.ts";
 
 /**
- * The VM ID that owns the volumes of proxmox-csi. The plugin's `controllerVmID` cannot change it once volumes exist:
- * the plugin would treat them as replicated, and fail to delete them.
+ * The VM ID that owns the volumes of proxmox-csi. Don't change it with the plugin's `controllerVmID` once volumes
+ * exist: the plugin would treat them as replicated, and fail to delete them.
  * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go (`deleteReplication`).
  */
 export const volumeOwnerId = 9999;
@@ -23,8 +23,8 @@ export const placeholderName = "proxmox-csi-volumes";
 export const unreservedRisk = `a new guest can get the VM ID ${volumeOwnerId}, and its deletion can delete all volumes of proxmox-csi`;
 
 /**
- * Creates that empty VM with protection. Proxmox VE refuses to delete a protected VM, to restore a backup over it, and
- * to remove its disks.
+ * The command that creates the empty VM, with protection. Proxmox VE refuses to delete a protected VM, to restore a
+ * backup over it, and to remove its disks.
  */
 export const placeholderCommand = `qm create ${volumeOwnerId} --name ${placeholderName} --protection 1 --description 'Reserves the ID of the volumes of proxmox-csi. Deleting this VM can delete them all.'`;
 
@@ -41,7 +41,9 @@ export function lostGrantHint(): string {
   return `its deletion also removes the roles on /vms/${volumeOwnerId}, so run the script of ${stackFileCommand("tokens")} afterwards`;
 }
 
-/** @param vm as the state has it, which decides how it is deleted. @throws Error if that would delete volumes of pods */
+/**
+ * Throws if deleting a VM would also delete pod volumes. @param vm its outputs in the state, with its delete options
+ */
 export async function requireKeptVolumes(
   api: Pick<ProxmoxApi, "call">,
   urn: string,

@@ -62,6 +62,7 @@ export function storedGroups(state: Iterable<Resource>): StoredGroup[] {
   return groups.map((group) => (group.listsHosts ? group : { ...group, hosts: unlisted }));
 }
 
+/** Gives each group the name of the stored provider that fits best (see `matches`, best first), or a new name. */
 export function nameGroups(groups: readonly HostGroup[], stored: readonly StoredGroup[]): NamedGroup[] {
   const overlap = (group: HostGroup, old: StoredGroup) => group.hosts.some((host) => old.hosts.includes(host));
   const matches: (typeof overlap)[] = [

@@ -35,7 +35,9 @@ export class Askpass {
     this.ask = ask;
   }
 
-  /** Runs one call of Git with additional variables. Git prefers the user's `GIT_ASKPASS` and `core.askPass` to them. */
+  /**
+   * Runs one call of Git with variables that send its questions here. A user's `GIT_ASKPASS` or `core.askPass` wins.
+   */
   serve<T>(call: (variables: NodeJS.ProcessEnv) => Promise<T>): Promise<T> {
     const { SSH_ASKPASS, SSH_ASKPASS_REQUIRE, DISPLAY, WAYLAND_DISPLAY } = process.env;
     if (SSH_ASKPASS && (SSH_ASKPASS_REQUIRE === "force" || DISPLAY || WAYLAND_DISPLAY)) return call({});
@@ -61,7 +63,7 @@ export class Askpass {
     });
   }
 
-  /** @param given the answers that this call has received. If it asks again, the answer was wrong */
+  /** @param given the answers that this call has received. If Git repeats a question, the answer was wrong */
   private async answer(question: string, given: Set<Promise<string>>, ended: AbortSignal): Promise<string> {
     const isSecret = !/^Username for |\(yes\/no|^Please type 'yes'/.test(question);
     const known = this.answers.get(question);

@@ -81,7 +81,9 @@ async function receive<T>(
   }
 }
 
-/** Repeats a request for as long as `fetch`, which waits five minutes, or a gateway gives up before the response. */
+/**
+ * Waits while a server builds a file: repeats the request whenever `fetch` (after five minutes) or a gateway times out.
+ */
 async function whenBuilt(send: () => Promise<Response>, signal: AbortSignal): Promise<Response> {
   for (;;) {
     const startedMs = Date.now();

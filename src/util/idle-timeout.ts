@@ -9,7 +9,7 @@ import { onSuccess, stoppedBy, stopSignal } from "./run-tool.ts";
 const usualLimits = { first: 15, later: 60 };
 
 /**
- * Runs `work` for as long as its programs keep succeeding, and terminates them otherwise.
+ * Runs `work`, and gives up if none of the tools that it starts succeeds within the limit. That terminates them.
  * @returns undefined if it has given up
  */
 export async function whileAnswering<T>(work: () => Promise<T>, limits = usualLimits): Promise<T | undefined> {

@@ -24,8 +24,8 @@ export function requireTools(talos: string): void {
 }
 
 /**
- * Returns the `talosctl` to use: the installed one for this Talos version, because others may not support its
- * configuration, or the one on the PATH. In the lab, it is always the one on the PATH, which uses the lab.
+ * Returns the `talosctl` for requests to nodes: the one that `setup` has installed for this Talos version, or else the
+ * one on the PATH. In the lab, it is always the one on the PATH, which talks to the simulated nodes.
  */
 export function talosctlProgram(talos: string): string {
   return process.env.ORRERY_LAB === undefined ? talosctlPath(talos, true) : "talosctl";

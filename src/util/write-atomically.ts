@@ -32,7 +32,7 @@ export function writeAtomically(path: string, content: Buffer | string, mode?: n
 /**
  * Keeps a signal that arrives during a write from being lost. The library only listens for signals during a write, and
  * Node.js drops a signal whose listeners are gone before the event loop delivers it. These listeners stay until then,
- * and end the process unless another one has been added.
+ * and end the process unless another listener has been added.
  */
 function holdSignals(): void {
   const held = signals.filter((signal) => process.listenerCount(signal) === 0);

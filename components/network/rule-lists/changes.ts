@@ -12,9 +12,9 @@ import type { Change, ChangePlan } from "../api-resources.ts";
 import { foreignGroupText } from "../firewall.ts";
 import { type FoundList, foreignRules, isForeignGroup, type KnownList, ownRules, ruleChanges } from "./ownership.ts";
 
-/** A list with its place in Proxmox VE. */
+/** A list of firewall rules, with the security group or VM that it belongs to. */
 export interface RuleList extends KnownList {
-  /** Reaches the Proxmox cluster that has the list. */
+  /** API client for the Proxmox cluster that has the list. */
   api: Client;
   owner: { group: string } | { host: string; vmId: number };
 }
@@ -40,7 +40,7 @@ export async function readList(list: RuleList): Promise<FoundList | undefined> {
   return found && { comment: found.comment, rules: await read() };
 }
 
-/** Adds rules before it deletes those that they replace, so that no connection is dropped in between. */
+/** Plans an update of Orrery's rules. New rules are added before old ones are deleted, so no connection is dropped. */
 export async function planRules(list: RuleList): Promise<ChangePlan> {
   const { api, owner, comment = "" } = list;
   const found = await readList(list);
@@ -57,7 +57,9 @@ export async function planRules(list: RuleList): Promise<ChangePlan> {
   return { changes: [...additions, ...deletions(list, removed)] };
 }
 
-/** Deletes Orrery's rules, and then an empty security group. A group that is still in use keeps its rules. */
+/**
+ * Plans the deletion of Orrery's rules, and of their security group if it ends up empty. A group in use is left alone.
+ */
 export async function planRemoval(list: RuleList, isOwn: OwnReference): Promise<ChangePlan> {
   const { api, owner } = list;
   const found = await readList(list);
@@ -76,9 +78,9 @@ export async function planRemoval(list: RuleList, isOwn: OwnReference): Promise<
 }
 
 /**
- * Returns why the provider must not update a list; undefined if it can.
+ * Returns why Pulumi's Proxmox VE provider must not update a list; undefined if it can.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go (`RulesUpdate`).
- * @param wanted its inputs, after transforms
+ * @param wanted the rules that the provider would write, after the user's transforms
  */
 export async function updateProblem(list: RuleList, wanted: readonly Rule[]): Promise<string | undefined> {
   const found = await readList(list);

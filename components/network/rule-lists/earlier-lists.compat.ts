@@ -16,7 +16,7 @@ export async function listsToKeep(
   isOwn: OwnReference,
 ): Promise<string[]> {
   const isShared = async (list: RuleList, now: FoundList | undefined): Promise<boolean> => {
-    // Also keep a missing group from the provider, which would fail to delete it.
+    // A group that no longer exists counts too, because the provider would fail to delete it.
     if (!now || isForeignGroup(list, now) || foreignRules(list, now).length > 0) return true;
     if (!("group" in list.owner)) return false;
     const { group } = list.owner;
@@ -27,8 +27,8 @@ export async function listsToKeep(
   for (const [name, list] of unplanned) {
     const now = found.get(name);
     if (!list.stored || list.record || !now) continue;
-    // If the list cannot be read, an update keeps it. A preview does not, because previews often run without access to
-    // Proxmox VE.
+    // If Proxmox VE cannot be read, `up` keeps the list to be safe. A preview assumes that it can be deleted, because
+    // previews often run without access to Proxmox VE.
     if (!(now.isKnown ? await isShared(list, now.value) : !pulumi.runtime.isDryRun())) continue;
     kept.push(name);
   }

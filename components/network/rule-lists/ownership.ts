@@ -5,7 +5,9 @@
 import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../src/proxmox/firewall/rules.ts";
 import { hasOwnKind, isFormerRule } from "../firewall.ts";
 
-/** The rules that the last run has written into a list. They are outputs of a component, which a refresh does not change. */
+/**
+ * The rules that the last run wrote into a list. It is stored in a component's outputs, where no refresh changes it.
+ */
 export interface ListRecord {
   rules: Rule[];
   /** Whether a transform has added or changed rules. @default false */
@@ -34,6 +36,7 @@ export interface FoundList {
   comment?: string;
 }
 
+/** Returns Orrery's rules: the planned ones, and those that earlier runs wrote. Without a record, it guesses those. */
 export function ownRules({ planned, stored = [], record, handedOver = [] }: KnownList): Rule[] {
   const written = record?.rules ?? stored.filter((rule) => isFormerRule(rule, stored, planned));
   return distinct([...planned, ...handedOver, ...written]);
@@ -70,8 +73,8 @@ export function ruleChanges(list: KnownList, rules: readonly FoundRule[]): { add
 
 /**
  * Who writes a list of rules in this run. With `provider`, the provider updates the list, which deletes all rules that
- * are not in its inputs. With `nobody`, the list has other rules and needs no change. With `api`, the program changes
- * its own rules through the REST API.
+ * are not in its inputs. With `nobody`, the list has an administrator's rules, and Orrery's need no change. With `api`,
+ * the program changes its own rules through the REST API.
  */
 export type Writer = "provider" | "nobody" | "api";
 
@@ -88,8 +91,7 @@ export interface Circumstances {
  */
 export function writerOf(list: KnownList, found: FoundList | undefined, run: Circumstances): Writer {
   const { stored, record, handedOver } = list;
-  // Once the REST API has taken a list over, it keeps it, because the provider's state no longer has the deployed
-  // rules.
+  // A list never goes back from the REST API to the provider, whose state no longer has the deployed rules.
   if (handedOver) return "api";
   if (!found) return "provider";
   if (isForeignGroup(list, found) && !stored) return "provider";
@@ -106,8 +108,9 @@ export function writerOf(list: KnownList, found: FoundList | undefined, run: Cir
 }
 
 /**
- * Returns the record for the next run. It keeps outdated rules as long as they can exist.
- * @param written outputs of the provider, if it has compared a list without other rules with its inputs
+ * Returns the record for the next run. Rules that are no longer planned stay in it while Proxmox VE may still have
+ * them.
+ * @param written the rules that the provider reports, if it manages the list and all of them are Orrery's
  */
 export function recordOf(list: KnownList, found: FoundList | undefined, written?: Rule[]): ListRecord {
   const rules = written ?? ownRules(list).filter((rule) => !found || hasRule(found.rules, rule));

@@ -7,8 +7,8 @@ export function unknownValues(chart: ChartFiles, values: Bag): string[] {
 }
 
 /**
- * A key is valid if the defaults contain it or are an empty object, if the schema defines it, if a comment in the
- * values mentions it, or if a template reads it. Templates are read as text, so a key with a computed name needs a case here.
+ * Returns the unknown keys below `path`. A key is known if the chart's defaults or schema have it, a comment in its
+ * values.yaml mentions it, or a template reads it. Templates are searched as text, which misses computed key names.
  */
 function below(chart: ChartFiles, values: Bag, defaults: Bag, path: string[], schema: Bag | undefined): string[] {
   return Object.entries(values).flatMap(([key, value]) => {

@@ -38,9 +38,7 @@ export interface CauseHooks {
   object: (resource: string, hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
   /** Adds the causes to the error of a hook that waits itself. Pulumi calls no error hook when a hook fails. */
   explain: (urn: string, error: unknown) => Promise<never>;
-  /**
-   * Notes for `failures` that a resource has changed. It is for resources that get no hooks from `chart` or `object`.
-   */
+  /** Marks a resource as changed, so that `failures` checks its add-on. `chart` and `object` do this themselves. */
   noteChange: (step: pulumi.ResourceHookArgs) => void;
   /** Waits for the `direct` add-ons that this run has changed, and describes those that have failed. */
   failures: (show: (text: string) => void) => Promise<string[]>;

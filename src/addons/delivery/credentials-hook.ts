@@ -6,7 +6,10 @@ import { hookLog, resourceHook, valueForHook } from "../../operations/hooks/hook
 import { deliveryNamed } from "./delivery.ts";
 import { releaseIn } from "./release-inputs.ts";
 
-/** Creates the `beforeUpdate` hook of Helm releases whose charts would keep credentials that expire. */
+/**
+ * Creates a `beforeUpdate` hook for Helm releases whose charts reuse credentials that expire. It renews Hubble's
+ * certificates for Cilium, and calls `beforeEngineUpgrade` if the chart is a delivery engine such as Sveltos.
+ */
 export function credentialsHook(name: string, kubeconfig: pulumi.Output<string>): pulumi.ResourceHook {
   const isPreview = pulumi.runtime.isDryRun();
   const configuration = valueForHook(kubeconfig);

@@ -60,8 +60,8 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
 }
 
 /**
- * Returns whether a stored resource has the deletion hooks of add-ons. These resources have none: the chart sources and
- * values for Flux or Sveltos, kept namespaces, and the objects that a disabled Cilium leaves.
+ * Returns whether a stored resource has the deletion hooks of add-ons. Three kinds have none: the chart sources and
+ * values for Flux or Sveltos, namespaces with `keepNamespace`, and the objects that a disabled Cilium leaves behind.
  */
 export function isAddonResource({ urn, type, name }: Step): boolean {
   const isWithoutHooks =
@@ -74,6 +74,8 @@ export function isAddonResource({ urn, type, name }: Step): boolean {
 }
 
 /**
+ * Returns the check for one deletion. It refuses to delete an object that Git, another resource or a chart now manages,
+ * and to delete data unless `allowDataLoss` lists it.
  * @param isAhead true in a preview or preflight, where nothing is deleted between the steps, so all steps can share one
  * read of the volumes and one verdict
  */
@@ -103,8 +105,8 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
           `${step.early ? `${resource}: ` : ""}only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${stackFileCommand("up")}, or ${cli("pulumi")} state delete '${urn}' --target-dependents`,
         );
       }
-      // A preview only informs, because the Orrery CLI also previews these deletions, and then removes the resources
-      // from the state instead.
+      // A preview only prints a notice. `orrery up` sees the same deletions in its preview, and then removes these
+      // resources from the state instead of deleting them.
       if (!hasNamedGit) info(gitWarning());
       hasNamedGit = true;
       return allowed;
@@ -133,8 +135,8 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
         );
       }
     }
-    // A chart that moves to another delivery (Argo CD, Flux or Sveltos) stays installed, so the user's objects need no
-    // check.
+    // A chart that moves to another delivery (Argo CD, Flux or Sveltos) stays installed, so objects from the user's
+    // program that rely on it need no check.
     const isHandedOver = step.type === types.helmRelease && !isUninstalled(String(oldInputs.name));
     const ofUser =
       !step.early && !isHandedOver && args.deployed.isReplaced() && (await deletionProblem(objects, step, "addon"));

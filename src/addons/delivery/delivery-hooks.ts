@@ -129,6 +129,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   /** The API groups that had CRDs before the first installation in this run. */
   const groups = readOnce(kubeconfig, definedGroups);
 
+  // Before Pulumi installs a chart: prepares to adopt what another delivery or an earlier installation has left.
   const takeOver = hook("take-over", async ({ newInputs }, config) => {
     const place = placeOfRelease(newInputs, config);
     const { definitions = {} } = catalogue().find((entry) => entry.name === place.name) ?? {};
@@ -145,6 +146,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       for (const handover of handovers.values()) await handover.giveUp?.(place.name, config);
     });
   });
+  // Before Pulumi upgrades a chart: ends an interrupted Helm operation, and updates the chart's CRDs.
   const recover = hook("recover", async ({ oldInputs, newInputs }, config) => {
     const place = placeOfRelease(newInputs, config);
     await endInterrupted(place);
@@ -174,6 +176,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   /** Whether an add-on has moved to a delivery engine that keeps using Helm's release history. */
   const keepsRecords = (addon: string) =>
     byName.has(addon) && !isByPulumi(deliveryOf(addon)) && !deliveryNamed(deliveryOf(addon)).bypassesHelm;
+  // Before Pulumi deletes a Helm release: stops Helm from deleting the objects, if the add-on stays in the cluster.
   const handOver = hook("hand-over", async ({ oldInputs }, config) => {
     const place = placeOfRelease(oldInputs, config);
     const delivery = deliveryOf(place.name);
@@ -218,7 +221,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const handovers = new Map<string, Handover>(
     deliveries().flatMap((delivery) => (delivery.handover ? [[delivery.name, delivery.handover(tools)]] : [])),
   );
-  /** Returns the hooks with which the other deliveries give up a chart. */
+  /** Returns the hooks that stop all engines except `own` from managing a chart. */
   const ofOthers = (own?: Handover) =>
     [...handovers.values()].flatMap((other) => (other === own ? [] : (other.beforeOthers ?? [])));
 

@@ -5,9 +5,9 @@ import { plannedObjects } from "./moved-objects.ts";
 import { objectResourceName } from "./object-names.ts";
 
 /**
- * Returns the deployed drivers and their accounts that must stay in the cluster, by the names of their resources. They
- * must not be deleted: the other add-on's chart adopts them by name, possibly long after `up`, and a driver that this
- * chart omits still needs its accounts.
+ * Returns the deployed drivers and their accounts that must stay in the cluster, by the names of their resources. The
+ * other add-on's chart adopts them by name, possibly long after `up`. A driver that it does not adopt keeps running,
+ * and still needs its service accounts.
  * @param stored names of the deployed resources
  */
 export function leftDrivers(

@@ -21,7 +21,10 @@ export function networkResources(cluster: string, addons: readonly AddonPlan[]):
   );
 }
 
-/** Creates a hook that rejects the replacement of these resources, which can begin with the creation or the deletion. */
+/**
+ * Creates a hook that refuses to replace the resources in `kept`. Use it as both `beforeCreate` and `beforeDelete`,
+ * because a replacement can begin with either step.
+ */
 export function keepNetworkHook(name: string, kept: ReadonlySet<string>, deployed: DeployedStack): pulumi.ResourceHook {
   const problemOf = async ({ name: resource }: Step) => {
     if (!kept.has(resource) || !deployed.isReplaced() || !deployed.has(resource)) return undefined;

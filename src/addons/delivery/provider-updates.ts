@@ -1,6 +1,7 @@
 /**
- * Makes a hook wait for a Cluster API provider instead of Pulumi, once the provider has been updated. After one failed
- * download in an upgrade, the operator never writes the condition `Ready` again, and Pulumi ignores the outdated one.
+ * Turns off Pulumi's own wait for an updated Cluster API provider, so that a hook can wait for it. After one failed
+ * download in an upgrade, the operator never updates the condition `Ready` again. Pulumi ignores an outdated condition,
+ * and would keep waiting.
  * Source: github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: internal/controller/phase_lifecycle.go,
  * healthcheck/.
  */

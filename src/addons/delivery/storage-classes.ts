@@ -10,7 +10,7 @@ import { describeLoss, partialDeletionHint } from "../plan/lost-volumes.ts";
 import { releaseIn } from "./release-inputs.ts";
 
 /**
- * Deletes storage classes that a chart changes, so that Helm creates them again: Kubernetes does not change them.
+ * Deletes storage classes that a chart changes, so that Helm recreates them, because storage classes are immutable.
  * Existing volumes do not depend on their class.
  * Source: github.com/kubernetes/kubernetes, pkg/apis/storage/validation/validation.go, `ValidateStorageClassUpdate`.
  * @throws Error with the output of kubectl
@@ -26,8 +26,8 @@ export async function removeChangedClasses(
 }
 
 /**
- * Creates a `beforeUpdate` hook that rejects the removal of pools with volumes. Rook would mark the pool for deletion, and
- * wait until its volumes are deleted; nothing can take this back.
+ * Creates a `beforeUpdate` hook that refuses to remove a Ceph pool that has volumes. Rook would mark the pool for
+ * deletion, which cannot be undone, and wait until its volumes are deleted.
  * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/pool/controller.go.
  */
 export function usedPoolsHook(name: string, kubeconfig: pulumi.Output<string>): pulumi.ResourceHook {

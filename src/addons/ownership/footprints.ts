@@ -11,6 +11,7 @@ import { deliveryNamed } from "../delivery/delivery.ts";
 import { engineObjectsOf, ownedByGit } from "../delivery/engine-objects.ts";
 import { isKeptNamespace, levelLabel, namespacesOf } from "../plan/namespaces.ts";
 
+/** The parts of one add-on that this run creates for the first time. */
 export interface Footprint {
   /** The name under which the stack file's `adopt` lists it. */
   name: string;
@@ -47,6 +48,7 @@ export interface StoredObjects {
   addons: readonly string[];
 }
 
+/** Input of the ownership check: the new parts, the state, and the settings that allow a takeover. */
 export interface Question {
   footprints: readonly Footprint[];
   stored: StoredObjects;

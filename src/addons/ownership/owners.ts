@@ -1,5 +1,6 @@
 /**
- * Recognizes the stack's objects without its state, by marks that all versions of Orrery have left.
+ * Tells this stack's Kubernetes objects and Helm releases from those of other tools. The state can be incomplete, for
+ * example after an interrupted run, so labels and field managers on the live objects count too.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`fieldManagerName`), and
  * provider/pkg/version/version.go (the user agent, from which the API server derives the field manager of Helm's
  * records).
@@ -34,9 +35,13 @@ interface Knowledge {
   isImport: boolean;
 }
 
+/**
+ * Answers who owns the objects in `inventory`, which was read from the cluster. A "deliverer" is an object that makes
+ * Argo CD, Flux or Sveltos apply other objects, such as an Application or a HelmRelease.
+ */
 export class Owners {
   readonly inventory: Inventory;
-  /** Objects of Argo CD, Flux and Sveltos that are not the stack's. */
+  /** Deliverers that are not the stack's. */
   readonly foreignDeliverers: LiveObject[];
   private readonly known: Knowledge;
   private readonly ownDeliverers: LiveObject[];
@@ -60,18 +65,23 @@ export class Owners {
     return this.known.stored.has(id) || this.ownReleases.has(id);
   }
 
-  /** @param addon that plans the object */
+  /**
+   * Returns whether an existing object is the stack's: it passes `hasOwnMark`, is part of one of the stack's Helm
+   * releases, or matches one of the cases below.
+   * @param addon name of the add-on that wants to create the object
+   */
   owns(object: LiveObject, addon: string): boolean {
     const { name, annotations = {} } = object.metadata;
     const release = releaseIdOf(object);
     if (this.hasOwnMark(object) || (release !== undefined && this.ownsRelease(release))) return true;
     // A restored volume or database is the stack's: a restore creates it before its add-on is installed.
     if (restoredAnnotation in annotations && this.delivererOf(object) === undefined) return true;
-    // A removed add-on or an interrupted change of delivery leaves objects without a Helm release. They are the stack's
-    // if it plans that release and the Helm CLI has not written them.
+    // A removed add-on or an interrupted change of delivery leaves objects without a Helm release. Such an object is
+    // the stack's if the plan has that release, unless the Helm CLI wrote the object.
     const isOrphan = !this.inventory.releases.some((each) => releaseId(each) === release);
     const isPlanned = this.known.planned.some((each) => releaseId(each) === release);
     if (isOrphan && isPlanned && !managersOf(object).includes("helm")) return true;
+    // Objects that Rook's operator has created are the stack's if Rook's Helm release is.
     const isOfOwnRook = isFromRook(object) && this.ownsRelease("rook-ceph/rook-ceph");
     if (isOfOwnRook && isOrphan && this.delivererOf(object) === undefined) return true;
 
@@ -87,13 +97,17 @@ export class Owners {
     });
   }
 
-  /** Returns the name of the object that makes Argo CD, Flux or Sveltos apply another one; undefined if there is none. */
+  /** Returns the name of the deliverer that applies an object; undefined if there is none. */
   delivererOf(object: LiveObject): string | undefined {
     const isInstalled = (chart: ChartPlace): boolean => releaseId(chart) === releaseIdOf(object);
     const installer = this.foreignDeliverers.find((each) => chartsOf(each).some(isInstalled));
     return installer ? `${installer.kind} ${placeOf(installer)}` : readerWith(object, this.readers)?.name;
   }
 
+  /**
+   * Returns whether an object is in the state, was written by Pulumi's Kubernetes provider, or is one that Orrery
+   * generates for Argo CD, Flux or Sveltos.
+   */
   private hasOwnMark(object: LiveObject): boolean {
     const isRendered = originOf(object, this.inventory.deliverers).kind === "orrery";
     return isRendered || this.known.stored.has(idOfObject(object)) || managersOf(object).some(isProvider);

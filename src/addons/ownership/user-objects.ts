@@ -1,6 +1,7 @@
 /**
- * Finds the user's objects in a namespace that the stack is about to delete. The answer is the same before and after
- * its add-ons are uninstalled. PVCs are ignored here, because the guard against data loss checks them.
+ * Finds the user's objects in a namespace that the stack is about to delete. The result is the same before and after
+ * the add-ons in that namespace are uninstalled. PVCs are ignored here, because the guard against data loss checks
+ * them.
  */
 
 import { catalogue } from "../../catalogue/index.ts";
@@ -57,8 +58,8 @@ export function namespaceDeletionProblem(
 }
 
 /**
- * Returns why a namespace in the state is no longer the stack's; undefined if it is. The API server records the field
- * managers, whereas a refresh copies the UID and the labels of any namespace with that name.
+ * Returns why a namespace in the state is no longer the stack's; undefined if it is. It relies on the field managers,
+ * because a refresh copies the UID and the labels of a recreated namespace into the state.
  */
 export function recreationOf({ live, deliverers }: NamespaceContents): string | undefined {
   if (!live) return undefined;
@@ -111,6 +112,7 @@ function isIgnored(object: LiveObject): boolean {
   );
 }
 
+/** Returns whether an object belongs to none of the stack's add-ons, judging by its labels and field managers. */
 function isOfUser(object: LiveObject, { ids, deliverers, addons, local }: OwnParts): boolean {
   const origin = originOf(object, deliverers);
   if (ids.has(idOfObject(object)) || origin.kind === "orrery") return false;

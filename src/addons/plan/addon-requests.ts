@@ -1,6 +1,6 @@
 /**
- * Estimates the CPU and memory requests of an add-on, without rendering its chart. Defaults of charts are missing, so
- * it is a lower bound.
+ * Estimates the CPU and memory requests of an add-on, without rendering its chart. Requests that a chart sets by
+ * default are not counted, so the result is a lower bound.
  */
 
 import { catalogue } from "../../catalogue/index.ts";

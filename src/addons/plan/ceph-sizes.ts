@@ -1,6 +1,7 @@
 /**
- * Reduces the resource requests of a new Rook installation on small VMs. A running installation keeps the defaults of
- * its charts, because a change restarts its daemons, and it can have file systems that the stack file does not list.
+ * Reduces the resource requests of a new Rook installation on small VMs. It also disables the CephFS driver if nothing
+ * uses it. A running installation keeps the charts' defaults, because new requests would restart its daemons, and
+ * because it might have file systems that the stack file does not list.
  */
 import type { ClusterConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaf-values.ts";

@@ -67,8 +67,8 @@ export function fixedSettingProblems(addon: AddonPlan, deployed: DeployedAddon):
 }
 
 /**
- * Warns about `fixedSettings` whose deployed value Orrery has not stored, and whose value in the stack file matches
- * another tool's edit in the cluster.
+ * Warns if one of an add-on's `fixedSettings` only matches the cluster because another tool has set that value there.
+ * Orrery has no record of the value that it deployed, so the data may still depend on a different one.
  */
 export function unprovenSettingWarnings(addon: AddonPlan, deployed: DeployedAddon): string[] {
   return comparedSettings(addon, deployed).flatMap(({ path, reason, isSame, editedIn }) =>

@@ -80,7 +80,7 @@ function spreadCeph(planned: Values, context: Context): Values {
   const { facts, config, deployed, warnings } = context;
   const values: Values & CephValues = structuredClone(planned);
   const chart = deployed?.chartOf?.(ceph);
-  // If its values are unknown, no pool of a deployed chart counts as new.
+  // If the deployed chart's values are unknown, use the planned ones, so that no pool counts as new.
   const stored: CephValues | undefined = chart && (chart.values ?? planned);
   const own = (valueAt(config.addons, [ceph, "values"]) ?? {}) as CephValues;
   const nodes = [...new Set(osdNodes(facts, values))];

@@ -35,7 +35,7 @@ export function labelTypos(
 
 /**
  * Returns the misspelled labels that only cause a warning. `labelTypos` accepts them, for example because the add-on is
- * also enabled by its name. A stack file that disables the add-on keeps the label on purpose.
+ * also enabled by its name. If the stack file disables the add-on, the label counts as intentional and is not returned.
  */
 export function ineffectiveLabels(
   { labels, addons }: Pick<ClusterConfig, "labels" | "addons">,

@@ -69,7 +69,7 @@ export function deletionRiskOf(deletion: Deletion, context: Context): DeletionRi
   return risk && { ...risk, isAllowed: risk.isAllowed || context.allowDataLoss.includes(addon.name) };
 }
 
-/** Returns whether a further namespace was removed from the objects of an add-on. */
+/** Returns whether the deletion is of a Namespace that an add-on had among its objects, and that none has now. */
 function isRemovedNamespace({ kind, name }: Deletion, addon: Addon, { addons }: Context): boolean {
   if (kind !== "Namespace" || name === addon.namespace.name) return false;
   const objects = addons.flatMap((each) => [...each.objectsBefore, ...each.objects]);
@@ -127,7 +127,7 @@ function belongsTo(
 function addonThreat(deletion: Deletion, addon: Addon, context: Context): DeletionRisk | undefined {
   const { addons, allowDataLoss } = context;
   if (addon.keptBy !== undefined) {
-    // Its chart stays in the cluster, but the objects of its `manifests` do not.
+    // With `keptBy`, the chart stays installed when the add-on is disabled, but its `manifests` are deleted.
     const canOwnClaims = /^(PersistentVolumeClaim|StatefulSet|Cluster)$/.test(deletion.kind ?? "");
     return canOwnClaims ? unknownThreat(deletion) : undefined;
   }

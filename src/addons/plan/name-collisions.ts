@@ -1,4 +1,4 @@
-/** Finds add-ons whose names would give two resources, or two objects of a delivery, the same name. */
+/** Finds add-ons whose names would give two resources, or two objects of Argo CD, Flux or Sveltos, the same name. */
 import { type Problem, problemIf } from "../../config/index.ts";
 import type { Addon, AddonPlan } from "../addon.ts";
 import { objectResourceName, partEndings, secretResourceName } from "../delivery/object-names.ts";

@@ -1,4 +1,4 @@
-/** The services that the add-ons of a cluster offer to its nodes and to other clusters. */
+/** Gives typed access to the settings of add-ons that a cluster's nodes or other clusters use, such as a DNS server. */
 import type { z } from "zod";
 import { catalogue } from "../../catalogue/index.ts";
 import type { receiverSettings } from "../../catalogue/kube-prometheus-stack/metrics-receiver.ts";

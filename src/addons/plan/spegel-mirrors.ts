@@ -1,7 +1,7 @@
 /**
- * Keeps the nodes' registry mirrors in use beside Spegel. Spegel moves all of Talos' registry folders away. For each
- * listed registry, it copies back the mirrors and their certificates, but not the top-level entry, which containerd
- * falls back to.
+ * Keeps the nodes' registry mirrors in use beside Spegel. Talos writes one folder of containerd settings per registry,
+ * and Spegel replaces them all with its own. It only carries over the mirrors and certificates of the registries in its
+ * `mirroredRegistries`, and never the top-level server that containerd falls back to.
  * Source: github.com/spegel-org/spegel, v0.7.4: pkg/oci/containerd.go, pkg/oci/filter.go.
  */
 import { hash } from "node:crypto";
@@ -16,7 +16,10 @@ import { withContent } from "./addon-content.ts";
 const path = "addons.spegel";
 const otherwise = "or disable addons.spegel";
 
-/** @param patchesOfNodes returns the patches of each node; only called if Spegel is enabled */
+/**
+ * Adds the registries that have mirrors to Spegel's values, and reports the mirrors that would be lost.
+ * @param patchesOfNodes returns the patches of each node; only called if Spegel is enabled
+ */
 export function withSpegelMirrors(
   addons: AddonPlan[],
   facts: ClusterFacts,
@@ -102,7 +105,7 @@ function registryOf(url: string): string {
   return url === "_default" ? "*" : url.replace(/^https?:\/\//, "");
 }
 
-/** Returns why a node would lose a source of images if Spegel got this registry. */
+/** Returns why a node would lose a source of images if this registry were in Spegel's `mirroredRegistries`. */
 function listingProblems(name: string, { mirrors }: RegistryHosts, sharesAll: boolean): Problem[] {
   if (name === "*") {
     const message = "cannot keep the mirror for all registries while it only shares some registries";

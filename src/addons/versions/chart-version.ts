@@ -16,7 +16,7 @@ import { type NamedVersion, namedVersion, releaseKeys, type VersionFacts } from 
 export type VersionsByAddon = Readonly<Record<string, string>>;
 
 export interface SelectedVersion extends Omit<NamedVersion, "source"> {
-  /** `file` is the site's file of the add-on, and `kept` a running version that the defaults v1.4 have replaced. */
+  /** `file` is the site's file of the add-on, and `kept` a version that Orrery 1.3 or earlier deployed. */
   source: NamedVersion["source"] | "file" | "kept" | "defaults";
 }
 

@@ -1,7 +1,7 @@
 /**
- * Paths in the values of a chart that set the image whose tag a release in `orrery:shared` can choose with `imageTags`.
- * The first path is for the server's image. The add-on ignores `imageTags` as soon as a stack file sets its own image
- * at one of them.
+ * Paths of the chart values that set an add-on's images. A release in `orrery:shared` can choose their tag with
+ * `imageTags`. The first path is for the server's image. If a stack file sets its own image at one of these paths, the
+ * add-on ignores `imageTags`.
  */
 export const imagePaths = {
   openbao: [["server", "image"]],

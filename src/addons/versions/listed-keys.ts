@@ -6,9 +6,9 @@ import { listedVersions } from "../charts/value-keys.ts";
 import { sourceVersion, versionInDefaults } from "./default-versions.ts";
 
 /**
- * Returns whether an add-on's list of value keys is valid for a chart version. If the catalogue moves to a new patch
- * version, the list is still valid for the version in the newest published defaults (Orrery's numbered sets of chart
- * and image versions).
+ * Returns whether the top-level value keys that value-keys.json lists for an add-on apply to a chart version. They
+ * apply to the version that they were read from. They also apply to the version in the newest published defaults
+ * (Orrery's numbered sets of chart and image versions), if only the patch number differs.
  */
 export function hasListedKeys(addon: Versioned, version: string, facts: ClusterFacts): boolean {
   if (!addon.chart) return true;

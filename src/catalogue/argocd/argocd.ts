@@ -54,7 +54,8 @@ const settings = z.strictObject({
     path: z.string().regex(/^[^/]/, "a folder without a slash before it").optional(),
     /**
      * Layout of the folder: `manifests` at any depth, which form one application, or `folders`, each of which becomes
-     * an application and a namespace of the same name through an ApplicationSet. `downstream.apps` sets the other two.
+     * an application and a namespace of the same name through an ApplicationSet. The other two layouts are for
+     * downstream clusters, where Orrery sets them from `downstream.apps`.
      * @default manifests
      */
     layout: z.enum(["manifests", "folders", "downstream", "downstream-workloads"]).default("manifests"),
@@ -66,7 +67,7 @@ const settings = z.strictObject({
      */
     username: z.string().min(1).optional(),
     /**
-     * Git alone manages the add-ons that this engine delivers. Pulumi keeps only their namespaces and Secrets. @default
+     * Git alone manages the add-ons that Argo CD delivers. Pulumi keeps only their namespaces and Secrets. @default
      * false
      */
     takesOver: z.boolean().default(false),
@@ -302,8 +303,8 @@ const addedFinalizers = {
 
 /**
  * Sync option for a whole Application. By default, Argo CD prunes in the foreground, and Kubernetes deletes all parts
- * of a downstream cluster at once. Its ProxmoxCluster can then lose its credentials, and is never deleted. The option
- * does not exist for single objects.
+ * of a downstream cluster at once. That cluster's ProxmoxCluster can then lose its credentials, and is never deleted.
+ * The option does not exist for single objects.
  * Source: github.com/argoproj/argo-cd, v3.4.4: controller/sync.go.
  */
 export const pruneInBackground = "PrunePropagationPolicy=background";
@@ -331,8 +332,8 @@ const renderedFiles = "{platform/*,downstream/*}";
 /**
  * Returns one Application for the user's objects, and one for the rendered add-ons (the platform). Argo CD rejects a
  * whole sync if one kind is unknown, so the user's objects cannot share an Application with the add-ons that define
- * their kinds. An Application only prunes its last object with `allowEmpty`; with `takesOver`, `render` always leaves
- * an object in the platform's Application.
+ * their kinds. Argo CD only prunes an Application's last object if `allowEmpty` is set. With `takesOver`, the
+ * platform's Application does not need that, because `render` always writes an object for it.
  */
 function appsAndPlatform(facts: ClusterFacts, chosen: Settings): KubernetesObject[] {
   const { takesOver } = chosen.repository;

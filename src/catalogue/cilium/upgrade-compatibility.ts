@@ -1,5 +1,6 @@
 /**
- * Keeps the defaults that Cilium's chart ties to `upgradeCompatibility` through minor upgrades. Pure functions.
+ * Computes Cilium's chart value `upgradeCompatibility`, which keeps an older version's defaults in a minor upgrade.
+ * Pure functions.
  * Source: github.com/cilium/cilium: Documentation/operations/upgrade.rst, and the uses of `upgradeCompatibility` in the
  * charts 1.18.17, 1.19.11, 1.20.2, 1.20.4 to 1.20.6 and 1.21.0-pre.5.
  */
@@ -7,8 +8,8 @@ import { compareVersions, minorNumber, minorOf } from "../../config/compatibilit
 
 /**
  * Returns the value of `upgradeCompatibility`. Cilium's upgrade guide asks for the version that was first installed.
- * But a Helm release without this value already runs with the defaults of its deployed version, and an older value
- * would revert them.
+ * But a Helm release without this value already runs with the defaults of its deployed version, so that version is
+ * used: an older one would revert those defaults.
  * @returns undefined until the first minor upgrade
  */
 export function compatibilityFor(planned: string, deployed: { version?: string; value?: unknown }): string | undefined {

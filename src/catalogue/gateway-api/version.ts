@@ -35,8 +35,8 @@ export const unservedTlsRoute: BreakingVersions = {
 
 /**
  * Returns the version of the Gateway API. A cluster that asks for 1.6 gets the default version until it has Cilium
- * 1.20. A request for 1.5 is left to the check `unservedTlsRoute` instead, because clusters already run that version
- * and cannot go back.
+ * 1.20. Version 1.5 has no such fallback, because some clusters already run it and cannot downgrade; `unservedTlsRoute`
+ * checks those.
  */
 export function gatewayApiVersion(facts: ClusterFacts): string {
   const wanted = wantedVersion(facts);

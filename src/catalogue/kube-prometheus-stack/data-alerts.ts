@@ -15,13 +15,14 @@ import { keyTypeWarnings } from "../../operations/observed/storage/ceph-report.t
 import { listAt } from "../../talos/config/patches/stack-patches.ts";
 import { withResource } from "./resource-metrics.ts";
 
+/** A kind of custom resource, the metrics that kube-state-metrics exports from it, and the alerts on them. */
 export interface Source {
   groupVersionKind: { group: string; version: string; kind: string };
-  /** Path of the label `name`. @default metadata.name */
+  /** Field of the object that becomes the metrics' label `name`. @default metadata.name */
   name?: string;
-  /** Verbosity from which objects without the path of a metric are logged. @default always */
+  /** Log level at which kube-state-metrics reports an object that lacks a metric's field. @default always */
   errorLogV?: number;
-  /** By their names after `orrery_`. */
+  /** Metrics by name, without the prefix `orrery_`. */
   metrics: Record<string, Values>;
   rules: Values[];
 }
@@ -52,8 +53,8 @@ export function rule(
 
 /**
  * Returns a PromQL expression for the Ceph clusters whose only warnings are about CephX key types, so that the alert
- * can exclude them. Some versions of Rook cannot mute them, and another tool can have installed Ceph. A cluster that
- * reports no codes does not match.
+ * can exclude them. These warnings aren't always muted: some Rook versions can't, and another tool might have installed
+ * Ceph. A cluster that reports no warning codes does not match.
  */
 function withOnlyKeyTypeWarnings(): string {
   const codes = (operator: string): string => `orrery_ceph_check_info{code${operator}"${keyTypeWarnings.join("|")}"}`;
@@ -120,7 +121,7 @@ export function withStorageAlerts(addons: AddonPlan[], external: readonly string
   }));
 }
 
-/** Returns the rules of all sources, because other clusters can report their metrics to this one. */
+/** Returns all rules, even for storage that this cluster lacks, because other clusters can send it their metrics. */
 export function dataRules(more?: MoreAlerts): Values[] {
   return [...sourcesWith(more).flatMap((each) => each.rules), ...(more?.rules ?? [])];
 }

@@ -136,7 +136,7 @@ export default defineAddon({
       prometheusConfigReloader: { resources: small },
       admissionWebhooks: { patch: { resources: small } },
     },
-    // Runs on every node, and reports which resources a full node lacks.
+    // The exporter has a high priority, so that it also runs on a full node and reports what that node lacks.
     "prometheus-node-exporter": { resources: small, priorityClassName: "system-node-critical" },
     "kube-state-metrics": { resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } } },
     prometheus: prometheusValues(facts, { ...chosen, reportSecret }),

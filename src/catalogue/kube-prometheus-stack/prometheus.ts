@@ -137,8 +137,8 @@ export const controlPlaneTargets: Values = {
 };
 
 /**
- * Configures the components to listen on the nodes' addresses instead of the loopback only. The controller manager and
- * the scheduler always require a client token; etcd has a separate address for metrics.
+ * Configures the controller manager, the scheduler and etcd to serve metrics on the nodes' addresses instead of the
+ * loopback only. The first two always require a client token; etcd has a separate address for metrics.
  */
 export function controlPlaneListens({ addresses }: ClusterFacts): MachineRequirement {
   const ipv6 = addresses.nodeSubnets.some(({ family }) => family === "ipv6");

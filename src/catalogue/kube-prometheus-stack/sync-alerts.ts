@@ -1,8 +1,7 @@
 /**
  * Alerts for certificates, Secrets, GitOps objects and DNS records that still work, but are no longer renewed or
- * synced. Every cluster gets all of them: kube-state-metrics skips a kind without a CRD, and downstream clusters with
- * different add-ons can still share one Sveltos profile.
- *
+ * synced. Every cluster gets all the alerts, so that downstream clusters with different add-ons can share one Sveltos
+ * profile. That's harmless, because kube-state-metrics skips a kind without a CRD.
  * Source: github.com/kubernetes/kube-state-metrics, v2.20.0: pkg/customresourcestate/config.go (`FromConfig`);
  * github.com/cert-manager/cert-manager, v1.21.4: pkg/apis/certmanager/v1/types_certificate.go;
  * github.com/argoproj/argo-cd, v3.4.4: controller/appcontroller.go, state.go (an error makes the sync status unknown);
@@ -19,7 +18,7 @@ import { rule, type Source, state, time, withGroup, withMetrics } from "./data-a
 
 const condition = (type: string): Values => state(`status.conditions.[type=${type}].status`, "True");
 
-/** For the kinds that report more or something else than the condition `Ready`. */
+/** Metrics of the kinds for which the condition `Ready` is missing or not enough. */
 const metricsByKind: Record<string, Source["metrics"]> = {
   Certificate: { certificate_ready: condition("Ready"), certificate_renewal_time: time("status.renewalTime") },
   Bundle: { bundle_synced: condition("Synced") },
@@ -132,8 +131,8 @@ export const syncRules: readonly Values[] = [
 ];
 
 /**
- * Scrapes external-dns, which reports its errors in no object's status. Its own ServiceMonitor is not used, because it
- * can be installed before that CRD.
+ * Scrapes external-dns, which reports its errors in no object's status. The ServiceMonitor of its chart is not used,
+ * because external-dns can be installed before the ServiceMonitor CRD.
  */
 const dnsMonitor: Values = {
   name: "orrery-external-dns",

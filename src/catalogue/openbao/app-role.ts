@@ -35,7 +35,7 @@ export const appRoleSettings = z.strictObject({
 });
 type AppRoleSettings = z.output<typeof appRoleSettings>;
 
-/** @param path of the settings */
+/** Reports settings with more than one source for the CA certificate. @param path prefix of the settings' paths */
 export function appRoleProblems(chosen: Partial<AppRoleSettings>, path = "vault."): Problem[] {
   const [first, second] = (["authority", "authoritySecret", "privateAuthority"] as const).filter((key) => chosen[key]);
   if (!second) return [];

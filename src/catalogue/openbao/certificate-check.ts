@@ -1,4 +1,4 @@
-/** Finds the servers that still use a previous certificate, for example one without a new `host`. */
+/** Finds the OpenBAO servers that still use their previous TLS certificate, because they only read it at startup. */
 import type { AddonView, ClusterView, Finding } from "../../addons/addon.ts";
 import { openbaoNames } from "./server.ts";
 

@@ -27,8 +27,8 @@ const clusterName = z.string().regex(/^[a-z]([a-z0-9-]*[a-z0-9])?$/, "the name o
 
 const settings = z.strictObject({
   /**
-   * Servers, each with all data. Must be an odd number, to keep quorum. To remove some, first remove them
-   * from the Raft cluster. @default 3
+   * Servers, each with all data. Must be an odd number, to keep quorum. To remove servers, first remove them from the
+   * Raft cluster. @default 3
    */
   replicas: z
     .number()
@@ -202,8 +202,8 @@ function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "a
 
 /**
  * Returns whether the injector's webhook can use `failurePolicy: Fail`, which could block all pods without Orrery's
- * `matchConditions`. Older charts ignore them, and the user's own conditions replace them. Another injector than
- * vault-k8s can use other annotations.
+ * `matchConditions`. It can't if the chart is too old to support those conditions, if the user's values replace them,
+ * or if the injector isn't vault-k8s and so might use other annotations.
  */
 function canRequireAgents(facts: ClusterFacts, overrides: unknown): boolean {
   const repository = String(valueAt(overrides, ["image", "repository"]) ?? "vault-k8s");

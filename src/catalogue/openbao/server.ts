@@ -83,10 +83,11 @@ export function openbaoServer(server: OpenbaoServer): Values {
 }
 
 /**
- * Returns a shell expression that passes the set-up file to one server. Only one may configure itself, because several
- * would each create a separate cluster. It's the last one to start, so that it can ask all the others: it joins them if
- * one has data, and waits while one doesn't answer. `-status` exits with 2 both for a server without data and for an
- * unreachable one, so only its output tells them apart. The shell of the container's command line evaluates this.
+ * Returns a shell expression that passes the initialization requests of set-up.ts to one server, because several would
+ * each create a separate Raft cluster. That server is the last to start, so that it can ask all the others first. If
+ * one of them has data, it joins them instead, and while one doesn't answer, it waits. `-status` exits with 2 both for
+ * a server without data and for an unreachable one, so only its output tells them apart. The shell of the container's
+ * command line evaluates this.
  */
 function setUpArgument(servers: number): string {
   const others = Array.from({ length: servers - 1 }, (_, index) => index).join(" ");

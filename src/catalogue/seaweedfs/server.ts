@@ -41,8 +41,8 @@ export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">, tag: st
     "-s3.port.iceberg=0",
     // As in S3. By default, deleting a bucket deletes its objects.
     "-s3.allowDeleteBucketNotEmpty=false",
-    // Each bucket reserves several of SeaweedFS' volumes, which are files that grow on demand. With a limit that follows
-    // from the disk, a few empty buckets would use up all of them.
+    // Each bucket reserves several of SeaweedFS' volumes, which are files that grow on demand. If their number were
+    // derived from the disk size, a few empty buckets would use them all up.
     "-master.volumeSizeLimitMB=1024",
     `-volume.max=${1000 + storageGiB}`,
     "-volume.preStopSeconds=0",

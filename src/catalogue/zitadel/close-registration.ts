@@ -19,8 +19,9 @@ const config = ".Values.zitadel.configmapConfig";
 const isRestricted = `((${config}.DefaultInstance).Restrictions).DisallowPublicOrgRegistration`;
 
 /**
- * Returns `extraManifests` for the chart. They read the final values, which a stack file or a tenant can have changed.
- * The script has a ConfigMap, because Argo CD does not sync an application in which only a hook is new.
+ * Returns the hook's Job and its script as `extraManifests` for the chart. They are Helm templates, so they see the
+ * final values, including changes by a stack file or a tenant. The script is in a ConfigMap, because Argo CD does not
+ * sync an application in which only a hook is new.
  */
 export function closeRegistration(facts: DefaultsFacts): KubernetesObject[] {
   const container = {

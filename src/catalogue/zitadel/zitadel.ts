@@ -40,7 +40,7 @@ type Settings = z.output<typeof settings>;
 const name = "zitadel";
 const database = "zitadel-database";
 const authority = "/database-authority";
-// The schema of its values refers to raw.githubusercontent.com, so Helm needs that host even for a vendored chart. The
+// The chart's values schema refers to raw.githubusercontent.com, so Helm needs that host even for a vendored chart. The
 // default stays at chart 9, because chart 10 generates the key of the login, and replaces it each time Argo CD renders
 // the chart.
 const chart = { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.1" };
@@ -209,8 +209,9 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
 }
 
 /**
- * Replaces the chart's expiry date. Its credentials expire at the end of 2028, and nothing renews them. No login would
- * work after that, and the set-up of a new instance would fail, because Zitadel refuses a date in the past.
+ * Expiry date of the machine users' keys and tokens. With the chart's default, they expire at the end of 2028, and
+ * nothing renews them. No login would work after that, and the set-up of a new instance would fail, because Zitadel
+ * refuses a date in the past.
  */
 const noExpiry = { ExpirationDate: "9999-12-31T23:59:59Z" };
 

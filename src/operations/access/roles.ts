@@ -47,7 +47,7 @@ export function newUser({ name, role }: Person): string {
   return `orrery:${role}:${name}:${randomBytes(4).toString("hex").slice(1)}`;
 }
 
-/** Returns the objects that give a person a role. Unlike a group in the certificate, they can be deleted. */
+/** Returns the RBAC objects that give a person a role. Unlike a group in the certificate, they can be revoked. */
 export function grantsOf(
   user: string,
   { name, role, untilMs }: Person,

@@ -12,7 +12,8 @@ import { findObject, placeOf } from "../clients/write-objects.ts";
 import { originOf } from "../observed/origin.ts";
 
 /**
- * Returns the Helm release that contains an object. The annotations alone can date from an earlier revision.
+ * Returns the Helm release whose newest manifest contains an object. The annotations alone prove nothing, because they
+ * might date from an earlier revision.
  * @throws Error with the output of kubectl
  */
 export function releaseContaining(object: KubernetesObject, kubeconfig: KubeconfigText): Promise<string | undefined> {

@@ -59,7 +59,10 @@ export async function lastingFailures(
   }
 }
 
-/** Omits the pods that may only wait for an unavailable node, and the objects that may only wait for their pods. */
+/**
+ * Omits problems that might only follow from another one: pods that wait for an unavailable node, and the other objects
+ * of an add-on whose workloads have a problem.
+ */
 function withoutConsequences(causes: readonly Cause[], hasOfflineNodes: boolean): Cause[] {
   const lacksNode = hasOfflineNodes || causes.some(({ object }) => object.startsWith("Node "));
   const withoutPods = causes.flatMap(({ object, addons }) => (workload.test(object) ? addons : []));
@@ -70,6 +73,7 @@ function withoutConsequences(causes: readonly Cause[], hasOfflineNodes: boolean)
   });
 }
 
+/** Returns whether a problem in the cluster counts against an add-on that the run has changed. */
 function counts(
   { addons, object, others = [], state }: Cause,
   { name, isNew, unawaited, applied }: ChangedAddon,
@@ -91,8 +95,8 @@ function counts(
 
 /**
  * Returns how many seconds to wait for a problem to clear. New pods can crash for minutes, until the services that they
- * need have started. In a small cluster, Helm has not waited for a new DaemonSet either, whose image can take as long
- * to arrive.
+ * need have started. A new, pending DaemonSet gets the same time: Helm doesn't wait for it in a small cluster, and its
+ * image pull can be slow.
  */
 function limitOf({ state, object }: Cause, { isNew, timeoutSeconds }: ChangedAddon): number {
   const needsTime = state === "failed" || (state === "pending" && object.startsWith("DaemonSet "));

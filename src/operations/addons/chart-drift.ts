@@ -1,5 +1,5 @@
 /**
- * Finds and reverts manual changes to the objects of a Helm release. An upgrade could not replace this: Helm does not
+ * Finds and reverts manual changes to the objects of a Helm release. A Helm upgrade is no substitute: Helm does not
  * restore the fields of custom resources, runs the chart's hooks, and can generate new passwords.
  */
 import { valueAt } from "../../config/schema-tree.ts";
@@ -41,6 +41,8 @@ const driftDetection = "helm.toolkit.fluxcd.io/driftDetection";
 const manager = "--field-manager=pulumi-kubernetes";
 
 /**
+ * Compares a release's stored manifest with the live objects. Returns those that are missing or were edited, and the
+ * reasons why others could not be checked.
  * @param secrets texts to hide
  * @throws Error if the cluster does not answer
  */

@@ -47,7 +47,8 @@ export function fixedSecretsHook(
       (await contentOf(step.newInputs))[field],
       (await contentOf(step.oldInputs ?? {}))[field],
     ];
-    // The preflight (the checks before the first change) also asks about unchanged Secrets, which need no check.
+    // The preflight (the checks before the first change) also calls this hook for unchanged Secrets, which need no
+    // check.
     if (step.early && planned === stored && (!record || isRecordedKey(record, planned))) return undefined;
     const isEdited = isSetByOtherTool(step.oldOutputs, ["data", field]);
     const change = { secret, planned, stored, isEdited, record, allowDataLoss };

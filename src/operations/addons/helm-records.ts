@@ -52,7 +52,7 @@ function withRelease({ kubeconfig, namespace, name }: ReleasePlace, purpose: str
   return explained(`cannot ${purpose} the Helm release ${namespace}/${name}`, work(LiveCluster.at(kubeconfig).kubectl));
 }
 
-/** @param before runs first if there are records */
+/** Deletes a release's records, but not its objects. @param before runs first if there are records */
 export async function removeRecords(place: ReleasePlace, before?: () => Promise<void>): Promise<void> {
   await withRelease(place, "delete the records of", async (kubectl) => {
     const where = ["--namespace", place.namespace, "--selector", selectorOf({ release: place })];
@@ -98,8 +98,8 @@ export async function restoreRecords(place: ReleasePlace): Promise<void> {
 }
 
 /**
- * Reverts {@link protectFromUninstall} after an interrupted run, if the add-on does not move after all: Helm would refuse
- * to upgrade it, and would not uninstall it.
+ * Reverts {@link protectFromUninstall} after an interrupted run, if the add-on does not move after all: Helm would
+ * otherwise refuse to upgrade the release, and an uninstallation would delete nothing.
  * @throws Error with the output of kubectl
  */
 export async function revertProtection(place: ReleasePlace): Promise<void> {
@@ -114,7 +114,11 @@ export async function revertProtection(place: ReleasePlace): Promise<void> {
   });
 }
 
-/** @throws Error with the next step if a user has uninstalled the release or deleted its records, so that Helm would fail */
+/**
+ * Checks that Helm still has a release.
+ * @throws Error with the next step if a user has uninstalled the release or deleted its records, so that Helm would
+ * fail
+ */
 export async function requireRelease(place: ReleasePlace, purpose: "upgrade" | "uninstall"): Promise<void> {
   await withRelease(place, purpose, async (kubectl) => {
     const newest = (await readRecords(kubectl, { release: place }))[0]?.metadata.labels;

@@ -46,8 +46,8 @@ interface RecordContext {
 }
 
 /**
- * Returns the records of the keys with which add-ons encrypt their data.
- * A deployed key is only recorded if the stack file has the same key, and no other tool has written it into the Secret.
+ * Returns the key records to store in this run. A key gets its first record if its add-on is new, or if its stored
+ * Secret has the stack file's key and no other tool wrote it. Only an entry in `allowDataLoss` replaces a record.
  */
 export function keysToRecord(
   planned: readonly { addon: string; secret: ExpectedSecret; key: string | undefined }[],
@@ -76,7 +76,7 @@ export interface KeyChange {
   secret: ExpectedSecret;
   /** Key in the stack file. */
   planned: string | undefined;
-  /** Key in the state; a refresh can have read it. */
+  /** Key in the state. After a refresh, this can be a key that another tool wrote. */
   stored: string | undefined;
   /** Whether another tool has written `stored`. */
   isEdited: boolean;
@@ -87,15 +87,15 @@ export interface KeyChange {
 }
 
 /**
- * Returns why a key must not be written. A valid key in the cluster is never overwritten, because it can be the only copy
- * of the one that the data needs.
+ * Returns why a key must not be written. A valid key in the cluster is never overwritten, because the data might need
+ * it, and there might be no other copy.
  */
 export function keyProblem(change: KeyChange): string | undefined {
   const { secret, planned, stored, isEdited, live, record, allowDataLoss } = change;
   const { configKey, encrypts, name, namespace } = secret;
   const found = live === null && record ? undefined : (live ?? stored);
   const hasOtherKey = isValid(secret, found) && found !== planned;
-  // Without a record, the state shows the deployed key. A Secret that is not in the state is another tool's.
+  // Without a record, assume that the state has the deployed key, or else the live Secret, which another tool created.
   const unrecorded = isEdited ? undefined : isValid(secret, stored) ? stored : found;
   const isDeployed = (key: string | undefined): boolean =>
     record ? isRecordedKey(record, key) : isValid(secret, key) && key === unrecorded;

@@ -13,7 +13,7 @@ interface Edits {
   reverted: KubernetesObject;
 }
 
-/** Field managers of Orrery's operations, and of Pulumi resources that patch an object of a chart. */
+/** Field managers whose changes aren't manual edits: Orrery, and Pulumi resources that patch a chart's object. */
 const ownManagers = /^(orrery$|pulumi-kubernetes-)/;
 
 /**

@@ -3,7 +3,7 @@ import { nodeOf, type RunningCluster } from "../clients/cluster-description.ts";
 import { LiveCluster } from "../clients/live-cluster.ts";
 import { describeVolumeCause, volumeCausesOf } from "../observed/platform/volume-causes.ts";
 
-/** Time after which a failure ends the wait. Talos tries again every 30 seconds, and a disk can appear late. */
+/** Time for which a volume must keep failing to end the wait. Talos retries every 30 s, and a disk can appear late. */
 const lastingSeconds = 60;
 
 /** Waits for user volumes of Talos. @param needs their names, by node. @throws Error unless all of them become ready */

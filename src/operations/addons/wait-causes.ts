@@ -15,7 +15,7 @@ const intervalMs = 20_000;
 const hookFailure = /failed (pre|post)-install|(pre|post)-upgrade hooks failed|BackoffLimitExceeded/;
 
 interface Wait {
-  /** The add-on of the resource, and then those that it needs. */
+  /** The resource's own add-on, followed by the add-ons that it depends on. */
   addons: readonly string[];
   shown?: string;
   /** The most recently seen Job failures. Helm can delete the Job of a hook as soon as it has failed. */
@@ -53,8 +53,8 @@ export class WaitCauses {
     const health = wait && !stopSignal()?.aborted && (await this.tryRead([wait, ...this.waits.values()]));
     if (!health) return [];
     const causes = causesFor(wait, health);
-    // Earlier Job failures only count if Helm's error is about a hook, because a Job that has succeeded at a later
-    // attempt is gone too.
+    // Only report the failures of deleted Jobs if Helm's error is about a hook. Otherwise, the Job might have been
+    // deleted because a retry succeeded.
     const earlier = hookFailure.test(error) ? (wait.ofJobs ?? []) : [];
     const kept = earlier.filter(({ object }) => !causes.some((each) => each.object === object && explainsJob(each)));
     const others = causes.filter(({ object }) => !kept.some((each) => each.object === object));
@@ -102,7 +102,7 @@ export class WaitCauses {
   }
 }
 
-/** Returns the causes in an add-on, or else the failures of the nodes and of the add-ons that it needs. */
+/** Returns why the awaited add-on isn't ready. If it has no cause itself, returns failed nodes and dependencies. */
 function causesFor({ addons: needed }: Wait, { causes, addons }: PlatformHealth): Cause[] {
   const [name = ""] = needed;
   if (addons.find((each) => each.name === name)?.state === "ready") return [];

@@ -1,6 +1,7 @@
 /**
- * Renews the certificates that Cilium's chart has generated for Hubble. The chart reuses them in every upgrade. They keep
- * their keys and names, so pods with old and new certificates trust each other, and an interrupted renewal is harmless.
+ * Renews the certificates that Cilium's chart has generated for Hubble. The chart reuses them in every upgrade. Renewed
+ * certificates keep their keys and names, so pods with old and new certificates trust each other, and an interrupted
+ * renewal is harmless.
  * Source: github.com/cilium/charts, cilium-1.20.0.tgz: templates/_helpers.tpl (`cilium.ca.setup`), hubble/tls-helm/.
  */
 import { valueAt } from "../../config/schema-tree.ts";
@@ -37,8 +38,8 @@ export function hubbleIssuer(values: unknown): unknown {
 }
 
 /**
- * Returns a renewal for each certificate that has less than a third of the lifetime in the values left. An upgrade of
- * the Helm release must follow them, which copies the CA into the other Secrets.
+ * Returns a renewal for each certificate with less than a third of its `certValidityDuration` left. The caller must
+ * then upgrade the Helm release, which copies the CA into the other Secrets.
  * @throws Error if the cluster does not answer
  */
 export async function dueRenewals({ kubeconfig, namespace }: ReleasePlace, values: unknown): Promise<Renewal[]> {

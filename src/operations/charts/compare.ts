@@ -40,8 +40,8 @@ export interface Denial extends Rejection {
   /** The text that reports this denial in `Comparison.unchecked`. */
   doubt: string;
   /**
-   * The objects that the denial depends on. `rules` are objects such as storage classes and CRDs. A webhook, a quota or
-   * a used port can depend on `anything`.
+   * The objects that could lift the denial. `rules`: only objects such as storage classes and CRDs. `anything`: any
+   * object, because a webhook, a quota or a port in use caused the denial.
    */
   reads: "rules" | "anything";
 }
@@ -208,8 +208,8 @@ const judgment = /^Error from server \((Forbidden|Invalid)\)|^The .* is invalid|
 const passing = /being terminated|is terminating|status unknown for quota|not yet ready|User ".*" cannot/;
 
 /**
- * Classifies the errors of the dry run. A denial also counts as unchecked, because only the caller knows the rest of
- * the run.
+ * Sorts the errors of the dry run into `rejected`, `denied` and `unchecked`. A denial is also listed in `unchecked`,
+ * because only the caller knows whether another change in the run removes its cause.
  */
 function failuresOf(
   steps: readonly Step[],

@@ -1,4 +1,4 @@
-/** Finds the data that Kubernetes deletes with the objects of a chart. */
+/** Finds the volumes and custom resources that are lost when a chart's objects are deleted or scaled down. */
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";

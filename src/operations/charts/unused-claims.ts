@@ -13,7 +13,7 @@ export interface UnusedClaim {
   name: string;
   /** The workload that uses it now. */
   user: KubernetesObject;
-  /** Whether that workload, or a new one, would run without the data. Otherwise, the workload is only removed. */
+  /** True if that workload, or a new one, would run without the data. False if the workload is simply removed. */
   isReplaced: boolean;
 }
 

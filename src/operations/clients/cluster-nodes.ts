@@ -25,7 +25,7 @@ export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
   /** Planned address, until the node has moved to it. @default `address` */
   nextAddress?: string;
-  /** Address for its installation, if it differs from the current one. */
+  /** Address of the machine in Talos maintenance mode, before its installation, if it differs from `address`. */
   maintenanceAddress?: string;
   /** MAC addresses by which a bare-metal machine is recognized. @default it is a VM */
   macAddresses?: string[];
@@ -40,7 +40,8 @@ export interface GateNode extends NodeAddress {
   /** Names or MAC addresses of the ports of its bond. @default it has none */
   bondLinks?: string[];
   /**
-   * True for bare metal in `kept.nodes`, whose install disk and links come from the patches in `kept`. @default false
+   * True for imported bare metal that keeps its own configuration (`kept.nodes` in the stack file), including its
+   * install disk and links. @default false
    */
   isKept?: true;
   /** Keys of its `sysctls` in the stack file. @default none */
@@ -56,7 +57,7 @@ export interface GateNode extends NodeAddress {
 
 export interface EtcdHealth {
   node: GateNode;
-  /** False if it is not available. */
+  /** False if its member doesn't answer, doesn't vote, or reports an alarm. */
   healthy: boolean;
   /** @default none are known */
   alarms?: EtcdAlarm[];

@@ -29,7 +29,7 @@ const kinds = {
   "closed-port": /connection (to the server .* was )?refused/,
   reset: /connection reset/,
   "broken-pipe": /broken pipe/,
-  // Certificates. `tls` includes the others.
+  // TLS errors. The kind `tls` also matches the three below it.
   tls: /x509|tls:/,
   "tls-alert": /remote error: tls/,
   "untrusted-client": /tls: (certificate required|bad certificate)/,

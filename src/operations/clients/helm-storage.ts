@@ -76,7 +76,7 @@ export async function unfinishedReleases(kubectl: Kubectl): Promise<Map<string, 
   );
 }
 
-/** Table output avoids downloading the records. */
+/** Lists the deployed revisions. It parses kubectl's table output, because JSON would download each whole record. */
 async function deployedRevisions(kubectl: Kubectl): Promise<{ namespace: string; name: string; revision: number }[]> {
   const table = await kubectl("get", "secrets", "--all-namespaces", "--selector", "owner=helm,status=deployed");
   return [...table.matchAll(/(\S+) +sh\.helm\.release\.v1\.(\S+)\.v(\d+) /g)].map(

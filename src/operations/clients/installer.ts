@@ -48,8 +48,8 @@ export async function writeAndReboot(talosctl: Talosctl, node: NodeAddress, inst
 }
 
 /**
- * Like {@link writeAndReboot}, for a node without a working cluster. It does not wait for the reboot, and skips the check
- * of etcd, which nodes before Talos 1.13 make.
+ * Like {@link writeAndReboot}, for a node without a working cluster. It does not wait for the reboot, and skips the
+ * etcd health check that Talos before 1.13 runs.
  */
 export async function writeUnchecked(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<void> {
   const flags = ["--reboot-mode", "powercycle", "--force", "--wait=false"];

@@ -27,8 +27,8 @@ export interface KubernetesNode {
   /** Value of {@link ownedMark}. @default it has none */
   owned?: string;
   /**
-   * Its state before Orrery cordoned it for being marked offline. That cordon sets `cordoned`, as a user's does.
-   * @default it is not marked offline
+   * Whether the node was already cordoned when the stack file marked it as offline. Orrery then cordons it, which sets
+   * `cordoned` and not `cordonedByRun`. @default it is not marked offline
    */
   beforeOffline?: "cordoned" | "schedulable";
   /** True if Orrery has cordoned it until its user volumes are ready. That also sets `cordoned`. @default false */
@@ -72,9 +72,9 @@ export interface MirrorPod {
   /** False if its leader election is disabled. */
   isElected: boolean;
   /**
-   * Whether it is a scheduler that runs, is not ready, and is newer than one of the API servers. KubePrism, Talos'
-   * local load balancer, can connect it to that server, which lacks kinds that the scheduler reads. The scheduler then
-   * neither gets ready nor leads until that server is upgraded or stopped.
+   * True for a running scheduler that isn't ready and is newer than one of the API servers. KubePrism, Talos' local
+   * load balancer, might have connected it to the older server, which lacks kinds that the scheduler needs. The
+   * scheduler then stays unready until that server is upgraded or stopped.
    */
   waitsForApi: boolean;
 }
@@ -91,6 +91,9 @@ export const outdatedTaint = "orrery/outdated";
 export const ownedMark = "orrery/owned";
 const pendingMark = (what: Pending) => `orrery/pending-${what}`;
 
+/**
+ * Reads, cordons and drains Kubernetes nodes. Annotations on the nodes ("marks") tell later runs what is unfinished.
+ */
 export class KubernetesNodes {
   readonly kubectl: Kubectl;
 

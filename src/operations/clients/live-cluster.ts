@@ -1,6 +1,6 @@
 /**
- * The only way to send requests to a cluster. Its credentials are only on disk while `kubectl` or `talosctl` runs, so
- * there is nothing to close, and no request can outlive them.
+ * The only way to send requests to a cluster. Credentials are written to disk for each `kubectl` or `talosctl` call,
+ * and deleted after it, so callers have nothing to close.
  */
 import { MissingCredential, noContexts } from "../../model/credentials.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
@@ -54,7 +54,7 @@ export class LiveCluster implements KubernetesAccess {
   private readonly options: AccessOptions;
   private readonly endpoints: ApiEndpoints;
   #issued?: KubeconfigText;
-  /** Requests for the kubeconfig, by the signal that stops them: work that gives up must not fail other work. */
+  /** Pending kubeconfig requests, one per abort signal, so that a caller that aborts doesn't fail the others. */
   readonly #pending = new Map<AbortSignal | undefined, Promise<KubeconfigText>>();
 
   constructor(cluster: RunningCluster, options: AccessOptions = {}) {
@@ -67,8 +67,8 @@ export class LiveCluster implements KubernetesAccess {
   }
 
   /**
-   * Reaches only the endpoint in a kubeconfig. That suits work next to Pulumi's Kubernetes provider, which needs this
-   * endpoint anyway, and checks that must notice when it is down.
+   * Returns access to only the endpoint in a kubeconfig, without the fallback to each control plane node. Use it next
+   * to Pulumi's Kubernetes provider, which needs that endpoint anyway, and for checks that must notice its outage.
    */
   static at(kubeconfig: KubeconfigText, options: AccessOptions = {}): KubernetesAccess {
     const limits = started(options);
@@ -151,7 +151,7 @@ function request(file: KubeconfigPath, args: string[], options: AccessOptions): 
   return runKubectl(file, args, limited(options.signal, options.requestSeconds), options.onWarnings);
 }
 
-/** Starts the time for all requests. */
+/** Turns the time limit `seconds` into an abort signal whose timer starts now. */
 function started({ seconds, ...options }: AccessOptions): AccessOptions {
   return { ...options, signal: limited(options.signal, seconds) };
 }

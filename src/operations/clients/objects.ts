@@ -15,7 +15,7 @@ export interface Metadata {
   managedFields?: { manager: string; operation: string; subresource?: string }[];
 }
 
-/** Any object. These types are aliases, because an interface is not assignable to `KubernetesObject`. */
+/** Any object. These object types use `type`, because an `interface` is not assignable to `KubernetesObject`. */
 export type ApiObject = { apiVersion: string; kind: string; metadata: Metadata };
 
 export type NamespacedObject = ApiObject & { metadata: { namespace: string } };

@@ -166,7 +166,8 @@ export class Talosctl {
         return undefined;
       },
     );
-    // Read the resource if the service is missing, even for an older `talos`: the node can already run a newer version.
+    // If the service is missing, read `etcdmembershipstatus` even for an older `talos`, because the node might already
+    // run a newer version.
     if (service === "Running" || (service && !talosHas(this.talos, "etcdMembership"))) return service;
     const answer = await this.tryCall(node, ["get", "etcdmembershipstatus", "-o", "json"], quick);
     if (failedWith(answer.stderr, "missing-talos-type")) return service ?? "Waiting";
@@ -491,7 +492,7 @@ export class Talosctl {
     };
   }
 
-  /** Returns the error for incomplete output. On a supported Talos version, it is an error that waits can retry. */
+  /** Returns the error for output that can't be parsed. Waits retry it, unless Talos is newer than Orrery supports. */
   private unreadable(problem: string): Error {
     return minorsAhead(this.talos) > 0 ? new UnknownAnswer(this.talos, problem) : new ToolError(problem);
   }

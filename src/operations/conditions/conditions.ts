@@ -53,6 +53,7 @@ export function conditionsOf(stack: string, records: Records): Condition[] {
   nodes.sort((a, b) => a.name.localeCompare(b.name));
   const [shutdown, maintenances] = [shutdownOf(stack, nodes), maintenancesOf(nodes, deployed)];
   const controlPlanes = nodes.filter(({ name }) => deployed.nodes.get(name)?.role !== "worker");
+  // A shutdown normally ends first, but not if etcd needs the nodes on a host in maintenance for its quorum.
   const isHeld = hostsWithQuorum(controlPlanes).length > 0;
   const found = isHeld ? [...maintenances, ...shutdown] : [...shutdown, ...maintenances];
   if (resources.has(types.unfinishedImport)) {
@@ -93,8 +94,8 @@ export function hostsWithQuorum(controlPlanes: readonly Partial<LiveNode>[]): st
 }
 
 /**
- * Returns the shutdown condition, if any. Once a node runs again, only the nodes that `power-on` can start count as
- * shut down, because a host that does not return is an outage.
+ * Returns the shutdown condition, if any. Once one node runs again, it omits nodes that `power-on` can't start: those
+ * on a host that is offline, which is an outage, or in maintenance.
  */
 function shutdownOf(stack: string, nodes: LiveNode[]): Condition[] {
   const isOff = !nodes.some(({ isRunning }) => isRunning);

@@ -110,8 +110,8 @@ export const wayOut: Record<Condition["kind"], Action> = {
 export function obstaclesTo(action: Action, conditions: readonly Condition[], nodes: readonly string[] = []) {
   const found: Condition[] = [];
   for (const condition of conditions.toReversed()) {
-    // A maintenance is only listed before a shutdown if the cluster cannot start without the host. It must then end
-    // first.
+    // If a later shutdown is an obstacle, this condition is one too: `conditionsOf` only puts a maintenance before a
+    // shutdown if the cluster can't start without that host.
     const isFirst = found.some(
       ({ kind }) => kind === "shutdown" || refuses(condition, wayOut[kind], condition.stopped ?? []),
     );
@@ -143,8 +143,8 @@ function refuses(condition: Condition, action: Action, nodes: readonly string[])
 function columnsOf({ kind, stopped = [], drained = [], migrated = [] }: Condition): [Column, string[]][] {
   if (kind !== "maintenance") return [[kind, stopped]];
   const found: [Column, string[]][] = [];
-  // The column only counts stopped nodes as affected. A node that `resume` has started stays drained until it is
-  // healthy, so it must not block the restore that it may need.
+  // In the `drained` column, only stopped nodes count as affected. A node that `resume` has started stays drained until
+  // it is healthy, and might need a restore to get there, so it must not block `restore`.
   if (stopped.length + drained.length > 0) found.push(["drained", stopped]);
   if (migrated.length > 0) found.push(["migrated", migrated]);
   return found;

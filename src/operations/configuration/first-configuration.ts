@@ -24,7 +24,7 @@ const bootSeconds = 600;
 const discoverySeconds = 15;
 
 /**
- * Returns what the first configuration will do to bare metal. Never throws, and does not wait for the machine.
+ * Describes, for a preview, how Talos will be installed on bare metal. Never throws, and doesn't wait for the machine.
  * @param options.isRecorded whether an earlier run has sent a configuration. @default false
  */
 export async function previewInstallation(
@@ -33,14 +33,14 @@ export async function previewInstallation(
   { isRecorded = false } = {},
 ): Promise<PlannedChange | undefined> {
   const inspect = async ({ talosctl }: Tools): Promise<Inspection | undefined> => {
-    // If no machine waits there for this node, there is nothing to report: after the installation, an unrelated machine
-    // can have the `maintenanceAddress`.
+    // Report nothing unless this node's machine waits at its `maintenanceAddress`: after the installation, an unrelated
+    // machine can have that address.
     if (isRecorded && node.maintenanceAddress && !(await findWaiting(node, { talosctl }))) return {};
     const { at, isEmpty } = await recipientOf(node, talosctl);
     // A configured machine at the node's own address is being renamed, which `nodes/renaming.ts` reports instead.
     if (!isEmpty) return at.address === node.address ? {} : { problem: await occupiedProblem(node, at, talosctl) };
-    // Skip the disk check for a node in `kept`, which has none of Orrery's settings. Only its machine configuration
-    // names its disk, and a preview may not know that configuration.
+    // Skip the disk check for an imported node that keeps its own configuration (`kept`). Only its machine
+    // configuration names its disk, and a preview may not know that configuration.
     const problem = await identityProblem(node, at, talosctl);
     return problem ? { problem } : node.isKept ? undefined : inspectMachine(node, at, talosctl);
   };

@@ -1,7 +1,7 @@
 /**
- * Compares a node's taints and labels with its configuration, for those that a kubelet cannot change after it has
- * registered. An annotation on the node (the record) lists the entries that Orrery has set and therefore owns, so that
- * it never removes anyone else's. Pure functions.
+ * Compares a node's taints and labels with its machine configuration. This covers those that a kubelet can only set
+ * when it registers, so Orrery must apply later edits. An annotation on the node (the record) lists the entries that
+ * Orrery has set, so that it never removes anyone else's. Pure functions.
  * Source: github.com/kubernetes/kubernetes, v1.36.3: plugin/pkg/admission/noderestriction (`admitNode`) and
  * pkg/kubelet/kubelet_node_status.go (`tryRegisterWithAPIServer`).
  */
@@ -82,8 +82,8 @@ export function union(a: Metadata, b: Metadata = a): Metadata {
 }
 
 /**
- * Returns the taints and labels to add to a node, and those to remove.
- * An owned entry is only removed while it has the owned value.
+ * Returns the taints and labels to add to a node, and those to remove. An entry is only removed if it still has the
+ * value that Orrery set.
  * @param owned @default the record on the node
  */
 export function changeOf(

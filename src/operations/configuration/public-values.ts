@@ -1,8 +1,8 @@
 /**
  * Decides which values of a machine configuration a preview can print. A node can run secrets that the stack no longer
  * has, so no list of secrets is complete. A value is therefore only public if a patch of the same node has it in plain
- * text, at the same place. A node's record lists the digests of these values, so a missing or outdated record can only
- * hide values.
+ * text, at the same place. The Pulumi state stores the digests of these public values for each node (its record), so a
+ * missing or outdated record can only hide values.
  */
 import { createHash } from "node:crypto";
 import { isObject } from "../../config/is-object.ts";

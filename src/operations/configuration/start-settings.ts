@@ -16,7 +16,7 @@ import { enlargedVolumes } from "./volume-growth.ts";
 /** Documents of a configuration, in which every setting that has a v1alpha1 key is written with that key. */
 type Documents = readonly Plain[];
 
-/** @param talos version that the node runs */
+/** Returns whether a change needs a reboot to take effect. @param talos version that the node runs */
 export function changesStartSettings(running: Documents, next: Documents, talos: string): boolean {
   const differs = (read: (documents: Documents) => unknown) => !isDeepStrictEqual(read(running), read(next));
   return (
@@ -49,7 +49,7 @@ export function etcdSettingsOf(documents: Documents): unknown[] {
   ];
 }
 
-/** Returns what the tasks of a boot read, in runtime/v1alpha1/v1alpha1_sequencer_tasks.go. */
+/** Returns the settings that Talos only reads during a boot (runtime/v1alpha1/v1alpha1_sequencer_tasks.go). */
 function systemSettingsOf(documents: Documents): unknown[] {
   const main = mainOf(documents);
   const mounted = ofKind(documents, "VolumeConfig").filter(({ mount }) => mount);

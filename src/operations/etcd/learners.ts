@@ -1,6 +1,6 @@
 /**
- * Describes etcd learners and their repair. Talos only promotes a member for ten minutes, and only in the start of etcd
- * that has added it. After that, or after a reboot, the node must join again without its data.
+ * Builds the hints for a control plane node that is stuck as an etcd learner. Talos only tries to promote a new member
+ * for ten minutes, and not after etcd has restarted. The node must then join again without its etcd data.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/etcd.go (`PreFunc`,
  * `promoteMember`); github.com/etcd-io/etcd, v3.7.1: server/etcdserver/api/membership/cluster_opts.go (one learner at a
  * time).
@@ -28,8 +28,8 @@ export function learnerHint(node: string, cluster?: string): string {
 }
 
 /**
- * Like {@link learnerHint} for a first `up`, in which `replace` cannot run yet. Talos removes the old member when it
- * joins.
+ * Like {@link learnerHint} for a first `up`, in which `replace` cannot run yet. When the wiped node joins again, Talos
+ * removes its old member.
  */
 export async function firstLearnerHint(node: NodeAddress, talosctl: Talosctl): Promise<string> {
   const configuration = await observe(() => talosctl.machineConfiguration(node));

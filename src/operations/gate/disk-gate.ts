@@ -1,8 +1,8 @@
 /**
  * Drains a node before the disks of its VM change. The Proxmox CSI plugin attaches the volumes of pods to the VMs. If
  * any disk changes, Pulumi's Proxmox provider detaches all disks that are not in its arguments from the running VM, and
- * treats an attached volume as a new disk with the same interface. After the drain, the plugin has moved the volumes
- * with the pods.
+ * mistakes an attached volume for a new disk that is planned on the same interface. After the drain, the plugin has
+ * moved the volumes with the pods.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`) and
  * disk/disk.go (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
  * (`attachVolume`). Ignoring `disks` would prevent growing them. Passing the volumes to the provider would still detach
@@ -23,9 +23,7 @@ import { evictPods } from "./evict-pods.ts";
 const driver = "csi.proxmox.sinextra.dev";
 
 interface DiskGateOptions extends Omit<OperationOptions, "machineConfiguration" | "requireReady"> {
-  /**
-   * Brings back nodes that are outside the cluster. It must run first, or it would uncordon a node whose disks change.
-   */
+  /** Brings planned nodes back into the cluster. It must run before the drain, or it would uncordon that node. */
   rejoin: (change: "machines") => Promise<void>;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Gate for all changes to running nodes, including upgrades. The program changes one node after another, and the gate
- * decides whether the next change can start. If the state of the cluster is unknown, it rejects the change. A drain
- * takes minutes, so the gate decides again after it.
+ * The gate is the health check and drain that every change to a running node passes, including upgrades. It only lets a
+ * change start if the cluster is known to tolerate losing the node. A drain takes minutes, so the gate checks again
+ * after it.
  */
 
 import { messageOf } from "../../model/message.ts";
@@ -24,7 +24,7 @@ import { WaveDrain } from "./wave-drain.ts";
 export type Outcome = "changed" | "failed";
 
 interface Preparation extends Pick<Wait, "etcd"> {
-  /** Runs when the cluster tolerates the change, before the drain, and can reject it. */
+  /** Tries out new network settings. It runs after the health check and before the drain, and throws to refuse. */
   trial: (() => Promise<void>) | "none";
 }
 
@@ -94,7 +94,9 @@ export class Gate extends Operation<GateOptions> {
     for (const name of names) this.rollout.broken.add(name);
   }
 
-  /** Like {@link enter}, for a change of the node's VM. @throws Error with only the reason */
+  /**
+   * Like {@link enter}, for a change of the node's VM. Its errors lack the node's name and hint: the caller adds them.
+   */
   async enterWithVm(node: GateNode, tools: Tools, { isDrained }: { isDrained: boolean }): Promise<void> {
     const update: NodeUpdate = { reboot: false, cordoned: false, change: "has a changed VM" };
     this.rollout.inProgress.set(node.name, update);

@@ -42,9 +42,9 @@ const bootSeconds = 180;
 
 /** The steps before a node passes the gate. Each can reject the change. */
 export interface ChangeGuards {
-  /** Restores absent nodes first, because the cluster may not tolerate another one. */
+  /** Brings absent nodes back first, because the cluster might not tolerate losing another node. */
   rejoin: (change: "machines" | "configurations") => Promise<void>;
-  /** Ends an alarm of etcd. */
+  /** Clears an etcd alarm by applying the stack file's larger quota, and throws if that isn't possible. */
   endAlarm: () => Promise<void>;
   /** Upgrades the cluster to the versions of its new configurations, once in a run. */
   upgrade: () => Promise<void>;
@@ -279,9 +279,9 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
   }
 
   /**
-   * Returns whether a cluster exists that a change could disturb, after waiting for control plane nodes that boot.
-   * False if they are all still empty. Also false if those of a new cluster are unavailable, because the change can be
-   * the correction of their network.
+   * Waits for booting control plane nodes, and returns whether there is a cluster that a change could disturb. Returns
+   * false if none has etcd data. For a new cluster, it also returns false if they don't answer, because the change
+   * might fix their network.
    */
   private async hasCluster(tools: Tools): Promise<boolean> {
     const { talosctl } = tools;

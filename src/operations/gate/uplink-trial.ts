@@ -1,7 +1,8 @@
 /**
- * Tries new gateways, DNS servers and NTP servers on a node before it stores them. A node without them stays healthy
- * until its next pull or boot, so no health check would stop the rollout. In the mode `try`, Talos only keeps a
- * configuration in memory, and returns to the previous one after a timeout, unless it gets another one.
+ * Tries new gateways, DNS servers and NTP servers on a node before it stores them. A node that can't reach these
+ * servers stays healthy until its next image pull or boot, so no health check would stop the rollout. In the mode
+ * `try`, Talos only keeps a configuration in memory, and reverts it after a timeout, unless another configuration is
+ * applied first.
  * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_server.go (`ApplyConfiguration`).
  */
 
@@ -81,7 +82,7 @@ export class UplinkTrial {
   }
 
   /**
-   * Tries the settings on a node that they must repair, and stores them if they do.
+   * Tries new network settings on a broken node, and stores them if the node then works.
    * @param unmet returns what the node still lacks
    * @throws Error if they do not repair it
    */

@@ -8,8 +8,8 @@ import { cordonFor } from "./drain.ts";
 import { type DrainOptions, evictPods } from "./evict-pods.ts";
 
 /**
- * Drains the nodes of a rollout. Disruption budgets can allow fewer absent nodes than the rollout: a node that cannot
- * be drained together with others is drained again when they are back.
+ * Drains nodes that change at the same time. Disruption budgets might not allow all of these drains at once, so a
+ * failed drain is retried once the other nodes are back.
  */
 export class WaveDrain {
   private readonly options: DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "progress">;
@@ -17,7 +17,7 @@ export class WaveDrain {
   /** Nodes that could not be drained together with others continue one at a time. */
   private readonly blocked = new Lock();
 
-  /** @param changing nodes that are changing at any time, by name */
+  /** @param changing live map of the nodes that are currently changing, by name */
   constructor(options: WaveDrain["options"], changing: ReadonlyMap<string, unknown>) {
     this.options = options;
     this.changing = changing;

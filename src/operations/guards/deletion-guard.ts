@@ -56,8 +56,8 @@ export class DeletionGuard extends pulumi.ComponentResource {
     const keep = deployed.refuseReplacement("record-replacement", "keep-guard", () => guardReplacement);
     super(
       types.deletionGuard,
-      // A fixed name, so that a renamed stack keeps the resource: without its hook, the engine could not delete the old
-      // one.
+      // The name is fixed, so that renaming the stack keeps this resource. Pulumi could not delete a guard with an old
+      // name, because the program would no longer register its hook.
       "deletion-guard",
       {},
       {
@@ -121,10 +121,10 @@ export class DeletionGuard extends pulumi.ComponentResource {
 }
 
 /**
- * Collects all resources that are registered from now on.
+ * Collects the resources that are registered from now on, as the dependencies of the deletion guard.
  * @param state URNs in the state
- * @returns a function that returns those that exist: they are in the state, or this run has created them. A destroy
- * and an `up --target` skip new resources, and also everything that depends on them
+ * @returns a function that lists only the resources that are in the state or that this run creates. A destroy and an
+ * `up --target` skip other new resources, and would skip the guard too if it depended on them
  */
 export function collectResources(state: readonly string[]): () => Promise<Collected> {
   const keyOf = (urn: string) => `${fullTypeOf(urn)} ${nameOf(urn)}`;

@@ -29,25 +29,25 @@ export function hasGuard(urns: readonly string[]): boolean {
  * updates an existing object).
  */
 export class DeployedStack {
-  /** True while the whole stack is being destroyed. Unless the command shows that, the deletion guard's hook sets it. */
+  /** True during a destroy of the whole stack. It comes from Pulumi's command line, or the deletion guard's hook. */
   isDestroyed: boolean;
   /** Runs the safety checks before the first change. Absent unless the run updates a deployed stack. */
   preflight?: Preflight;
   /**
-   * Checkout of this run. It is recorded before any node changes, because the run can fail halfway. In a preview, it is
-   * a string: Pulumi's placeholder for an unknown value.
+   * Git commit and Orrery version of this run. It is recorded before any node changes, because the run can fail
+   * halfway. In a preview, it is a string: Pulumi's placeholder for an unknown value.
    */
   checkout?: Checkout | string;
   /**
-   * Throws if the cluster shows that Pulumi's state is outdated. For a cluster that was down when the run began, and
-   * could not be asked then. @default no check
+   * Throws if the cluster shows that this Pulumi state is an outdated copy. Repeats the check for a cluster that was
+   * down when the run began. @default no check
    */
   requireLatestState?: () => Promise<void>;
   /** Tracks the VMs that this run creates. @default they are not tracked */
   newVms?: NewVms;
   /** Names of the Pulumi inputs that must not change because devices were added by hand, by the name of the VM. */
   keptInputs: ReadonlyMap<string, readonly string[]> = new Map();
-  /** False until an `up` has succeeded. */
+  /** Whether the state has the deletion guard, which means that an `up` has succeeded. */
   readonly hasGuard: boolean;
   private readonly urns: ReadonlySet<string>;
   private readonly knowsVerb: boolean;

@@ -29,7 +29,7 @@ export function storedSteps(state: StoredResources): Map<string, Step> {
   return new Map(steps.map((step) => [keyOf(step), step]));
 }
 
-/** Returns the creation of a resource, or with `stored` its update. */
+/** Returns the step that creates a resource, or the step that updates it if `stored` is given. */
 export async function plannedStep({ type, name, props, opts }: PlannedResource, stored?: Step): Promise<Step> {
   const inputs = await knownInputs(props);
   if (!stored) return { urn: "", type, name, newInputs: inputs };

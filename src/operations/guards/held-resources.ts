@@ -6,7 +6,10 @@ export class HeldResources {
   private readonly released = Promise.withResolvers<void>();
   private turn: Promise<unknown> = this.released.promise;
 
-  /** Components are not held: they change nothing, and the SDK would also hold back the messages about them. */
+  /**
+   * Transformation that delays a resource until {@link run}. It skips components: they change nothing, and the SDK
+   * would also delay the log messages about them.
+   */
   readonly hold: pulumi.ResourceTransformation = ({ resource, props, opts }) => {
     if (resource instanceof pulumi.ComponentResource) return undefined;
     const dependsOn = this.turn.then(() => opts.dependsOn ?? []) as pulumi.ResourceOptions["dependsOn"];

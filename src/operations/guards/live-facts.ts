@@ -34,7 +34,7 @@ export interface LiveFacts {
   volumeCopies: (offline: readonly string[]) => Promise<Observation<Awaited<ReturnType<typeof readVolumeCopies>>>>;
   /** Why the software of an add-on does not work. */
   startReasons: (start: StartCheck, namespace: string) => Promise<Observation<string[]>>;
-  /** Downstream control planes that Cluster API knows by another name than etcd does. */
+  /** Downstream control plane Machines whose host name in Cluster API differs from their node name. */
   misnamedMachines: () => Promise<Observation<string[]>>;
   /** Secrets with the label of a downstream cluster. */
   downstreamSecrets: () => Promise<Observation<KubernetesObject[]>>;

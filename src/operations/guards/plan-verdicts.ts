@@ -54,7 +54,9 @@ export class PlanVerdicts {
   }
 
   /**
-   * Fails the run if a guard has refused since the last call. If possible, a preview first shows its planned changes.
+   * Fails the run if a guard has refused since the last call. If possible, a preview first shows its planned changes. A
+   * destroy or an update with `--target` continues if each refusal names the steps that it `affects`: hooks then refuse
+   * only those steps (see `passed-refusals.ts`).
    * @param isDestroyRefused whether a destroy must not pass, whichever guard has refused
    */
   async enforce(isDestroyRefused = false): Promise<void> {

@@ -31,6 +31,10 @@ interface PreflightArgs {
   isReplacing?: boolean;
 }
 
+/**
+ * Delays the program's resources with {@link hold}. {@link run} then predicts each step from the state, asks that
+ * step's guards, and either fails the update or releases the resources.
+ */
 export class Preflight {
   private readonly args: PreflightArgs;
   private readonly planned = new Map<string, pulumi.ResourceTransformationArgs>();
@@ -75,12 +79,12 @@ export class Preflight {
     this.ofDeletions.push(guard);
   }
 
-  /** Adds a guard for all new resources. It is for a guard whose hook a transformation adds to them. */
+  /** Adds a guard for all new resources. Use it for a hook that a transformation adds, which {@link hold} misses. */
   beforeCreations(guard: Guard): void {
     this.ofCreations.push(guard);
   }
 
-  /** Adds a guard for an update with `--target` as a whole. */
+  /** Adds a guard that runs once, and only in an update with `--target`. */
   beforeTargets(guard: () => Promise<Verdict>): void {
     if (this.selection.targets.length > 0) this.ofTargets.push(guard);
   }
@@ -111,7 +115,7 @@ export class Preflight {
     await this.held.run();
   }
 
-  /** Must be called if the program fails before {@link run} has returned. */
+  /** Call this if the program fails before {@link run} returns, or it would wait forever for the held resources. */
   abandon(): void {
     if (this.planned.size > 0) abandonRegistrations();
   }

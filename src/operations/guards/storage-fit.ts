@@ -61,6 +61,7 @@ const guide = "docs/volumes.md#too-few-nodes";
 /** Number of volumes that a message names. */
 const named = 5;
 
+/** Returns the refusals and warnings for a plan. @param holdings volumes and pools, with the nodes of their copies */
 export function storageFit(holdings: readonly Holding[], plan: FitPlan): Finding[] {
   const misfits = holdings.flatMap((holding) => findingsOf(holding, plan));
   return [...warnings(...layoutWarnings(plan)), ...misfitFindings(misfits)];
@@ -80,7 +81,7 @@ export function unchangedNodes(nodes: readonly StorageNode[], offline: readonly 
 }
 
 /**
- * Returns undefined if enough nodes can hold the copies of some volumes.
+ * Describes the shortage if a volume or pool needs more copies than there are nodes for; undefined otherwise.
  * @param layout the storage layout after the run. @default the live layout
  */
 export function shortageOf(holding: Holding, nodes: readonly FitNode[], layout?: StorageLayout): Shortage | undefined {
@@ -143,8 +144,8 @@ function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): St
 }
 
 /**
- * Returns the tolerations of the storage's pods after the run. The live ones can differ from the chart's values, and
- * stay unless the run changes the tolerations in those values.
+ * Returns the tolerations of the storage's pods after the run: the planned tolerations if the run changes them in the
+ * Helm values, and otherwise those of the live pods.
  */
 function tolerationsAfter(running: Spread, planned?: FitPlan["storages"][number]): readonly Toleration[] {
   if (!planned || isDeepStrictEqual(planned.tolerations, planned.before?.tolerations)) return running.tolerations;
@@ -187,7 +188,9 @@ function isClosing({ taints, currentTaints = [] }: FitNode, { tolerations }: Spr
   return isOpen && untolerated(taints, layout?.tolerations ?? tolerations).length > 0;
 }
 
-/** Returns the harm of losing the copies on the `closed` nodes, and on the nodes that leave the plan. */
+/**
+ * Returns the harm of losing the copies on removed nodes, and on `closed` nodes, whose taints keep the storage away.
+ */
 function harmWithout(
   closed: readonly FitNode[],
   { copies, harmOf }: Holding,

@@ -40,7 +40,7 @@ function bestRank(nodes: readonly ServingNode[]): number {
   return Math.min(rank.none, ...nodes.map(rankOf));
 }
 
-/** Refuses to take the last working node from a volume, and warns if it has none already. */
+/** Refuses a change that removes or taints the last node that can use a volume. Only warns if no node could before. */
 export function strandedVolumes(volumes: readonly RestrictedVolume[], change: NodeChange): Finding[] {
   return misfitFindings(volumes.flatMap((volume) => findingOf(volume, change) ?? []));
 }
@@ -52,7 +52,7 @@ function findingOf(volume: RestrictedVolume, change: NodeChange) {
   const before = change.before.filter((node) => canUse(node, affinity));
   const after = nodes.filter((node) => canUse(node, affinity));
   const [was, is] = [bestRank(before), bestRank(after)];
-  // If no node outside the affinity could run the pods either, the volume is not the cause.
+  // Report nothing if the affinity excludes no better node, or if the change leaves a usable node that is no worse.
   if (is <= bestRank(nodes) || (is <= was && is < rank.none)) return undefined;
   const place = describePlace(affinity);
   const finding = (before: string, after: string, isRefused = false) => ({

@@ -73,7 +73,7 @@ export function readMembership(nodes: GateNode[], { talosctl, kubernetes }: Tool
   });
 }
 
-/** Returns planned nodes that can be outside their cluster, according to the cluster itself. */
+/** Returns the planned nodes that might be outside the cluster, judging by its etcd members and Kubernetes nodes. */
 export function possiblyAbsent(plan: GateNode[], { members, nodes }: Membership, created: Created): GateNode[] {
   return plan.filter(({ name, role, maintenanceAddress }) => {
     const seen = nodes.find((node) => node.name === name);
@@ -91,7 +91,7 @@ export function lostMachine(name: string, { machines, configurations }: Created)
 }
 
 /**
- * Determines the remedy for a node from the state of its machine.
+ * Determines the remedy for a possibly absent node from the state of its machine.
  * @returns undefined if it needs none, is about to join, or is not available
  */
 export async function remedyFor(
@@ -106,7 +106,7 @@ export async function remedyFor(
   // A preview (`noWait`) cannot ask the new machine, which does not exist yet, but it will need its configuration.
   if (lostMachine(node.name, created) && timeouts === noWait) return "configure";
   let stage = await stageOf(node, talosctl, isNew ? 0 : timeouts.answer);
-  // Wait for a boot if this run creates the machine, which it can have done only just now.
+  // If this run has created the machine, it might still be booting, so wait longer.
   if (stage === undefined && lostMachine(node.name, created)) stage = await stageOf(node, talosctl, timeouts.boot);
   // Maintenance mode needs no remedy if this run creates the node's configuration, which the machine has just received.
   if (stage === "maintenance") return isNew ? undefined : "configure";
@@ -121,8 +121,8 @@ export async function remedyFor(
 
 /**
  * Returns the remedy for a control plane node that is not an etcd member. If it has left by itself, it needs a reboot,
- * because Talos only starts etcd at the next boot. If another node has removed it, it needs a wipe, because etcd exits
- * at every start with the old data.
+ * because Talos only starts etcd at the next boot. If its member was removed through another node, it needs a wipe,
+ * because etcd exits at every start with the old data.
  */
 async function remedyOutsideEtcd(node: GateNode, witness: GateNode, talosctl: Talosctl): Promise<Remedy | undefined> {
   const state = await talosctl.etcdService(node);

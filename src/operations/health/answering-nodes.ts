@@ -6,9 +6,9 @@ import { LiveCluster } from "../clients/live-cluster.ts";
 const nodesAtOnce = 32;
 
 /**
- * Returns the names of the nodes that send their machine configuration, which later checks reuse. The answer proves
- * that Talos runs with this cluster's credentials, so these nodes need no probe. The timeout is short, because a node
- * that fails is probed afterwards.
+ * Returns the nodes that answer a request for their machine configuration, which later checks of `status` reuse. The
+ * answer proves that Talos runs with this cluster's credentials. The timeout is short, because `status` then examines
+ * the other nodes in more detail.
  */
 export async function findAnsweringNodes(cluster: RunningCluster): Promise<string[]> {
   const { talosctl } = await new LiveCluster(cluster).connect();

@@ -67,8 +67,8 @@ export async function quorumReasons(planned: EtcdHealth[], node: GateNode, talos
 }
 
 /**
- * Returns why a control plane node can never be interrupted: etcd has exactly two members. Undefined otherwise, or if
- * etcd does not answer.
+ * Returns a refusal if etcd has exactly two healthy members, so that neither node can reboot without losing quorum.
+ * Returns undefined otherwise, or if etcd does not answer.
  */
 export async function pairProblem(nodes: GateNode[], name: string, talosctl: Talosctl): Promise<string | undefined> {
   const node = controlPlanesOf(nodes).find((each) => each.name === name);

@@ -1,6 +1,6 @@
 /**
  * Checks that the controller manager and the scheduler work as leader. A standby is ready without starting its
- * controllers, so a setting that stops them only shows once the last control plane without it has changed.
+ * controllers, so a setting that crashes the leader would go unnoticed until every control plane node has that setting.
  * Source: github.com/kubernetes/client-go, tools/leaderelection: a leader exits if it cannot renew its lease, and
  * candidates take a lease that has not changed for its duration. Each process has its own identity, `<host>_<UUID>`.
  */
@@ -31,7 +31,7 @@ const nobody = "orrery-handover";
 const settings =
   /^(cluster\.(controllerManager|scheduler|network|externalCloudProvider|clusterName)|machine\.controlPlane|Kube(ControllerManager|Scheduler|Network))/;
 
-/** Returns whether a change of a control plane's configuration reaches its controller manager or scheduler. */
+/** Returns whether a change of a control plane's configuration affects its controller manager or scheduler. */
 export function changesLeaders(running: string, next: string): boolean {
   return changedPathsOf(running, next).some((path) => settings.test(path));
 }
@@ -57,6 +57,7 @@ export async function waitForLeaders(
   if (missing.length > 0) throw new Error(missing.join("; "));
 }
 
+/** Watches the two leader Leases across polls, and forces a new election while the leaving node holds one of them. */
 export class Leaders {
   private readonly leaving?: string;
   private readonly handovers = new Map<string, number>();

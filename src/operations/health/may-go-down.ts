@@ -5,8 +5,8 @@
  * recovered from the previous node. If any of that is unknown, the node stays up. `requireReady: false` leaves only the
  * check of etcd.
  *
- * The exceptions let through a restart or a setting that can repair a cluster. None helps if several etcd members are
- * down although their nodes answer: `gate/etcd-repair.ts` handles that.
+ * The exceptions in `exceptionsIn` allow a restart or a setting that can repair a cluster. None applies if etcd is down
+ * on several nodes whose Talos API answers: `gate/etcd-repair.ts` handles that.
  */
 
 import { waitReasons } from "../../model/guards.ts";
@@ -39,7 +39,7 @@ export interface Request {
 
 /** Observations that take long, and are only made if the decision asks for them. */
 export interface SlowFacts {
-  /** Talos does not answer on the node, but on another control plane node, so the route is not the cause. */
+  /** Talos does not answer on the node, but on another control plane node, so the network is not the cause. */
   nodeHangs: boolean;
   /** Kubernetes has not answered for 30 seconds. */
   apiStaysSilent: boolean;
@@ -133,8 +133,8 @@ function exceptionsIn(situation: Situation): Exception[] {
       canDrain: false,
     },
     {
-      // The user restarts the VM of the only control plane node, which hangs. No other node could confirm that, so
-      // the request is enough. Its etcd has no quorum to lose.
+      // The user restarts the VM of the only control plane node, which hangs. No other node can confirm the hang, so
+      // `--power-cycle` is proof enough. Its etcd has no quorum to lose.
       applies: apiFails && isOnlyControlPlane && cutsPower && etcdIsDown,
       proof: ["apiStaysSilent"],
       needsQuorum: false,
@@ -179,7 +179,7 @@ function situationOf(request: Request, { etcd, kubernetes }: Facts): Situation {
   return {
     ...request,
     isOnlyControlPlane: controlPlanesOf(planned).every(({ name }) => name === node.name),
-    // Only a healthy member is queried for the list, so etcd is up if that request has failed.
+    // An unknown `etcd` doesn't count as down: the failed request for the member list went to a healthy member.
     etcdIsDown: etcd.isKnown && !etcd.value.planned.some(({ healthy }) => healthy),
     apiFails: kubernetes?.isKnown === false,
     isNotReady: kubernetes?.isKnown === true && !isReadyIn(kubernetes.value, node.name),

@@ -1,7 +1,7 @@
 /**
  * Checks whether a node is healthy after a change. Talos' `ready` stays true while a static pod crashes, and Kubernetes
- * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is queried
- * itself, what is left from before a reboot does not count, and the result must last.
+ * shows a node and its pods as before for about a minute after its kubelet has stopped. So this check queries each
+ * component directly, ignores any status from before a reboot, and must pass several times in a row.
  */
 
 import { cli, needsRealCluster, orrery } from "../../config/command-name.ts";

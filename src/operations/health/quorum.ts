@@ -53,8 +53,7 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   // A reboot would interrupt the promotion of the node's own learner.
   const own = learners.find(({ name }) => shortName(name) === shortName(node));
   if (own && interrupts) return [awaited(own)];
-  // With a single voter, there is no quorum to keep. That node only waits for learners, because once they vote, the
-  // cluster survives its absence.
+  // A single voter has no quorum to keep. It only waits for learners to be promoted, so that they can cover for it.
   if (voters.length === 1) {
     // Identify the voter by its health, which only a voting member has. Its name in etcd can differ from the node's.
     const isTheVoter = planned.every((each) => !each.healthy || each.node.name === node);
@@ -65,8 +64,7 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   const remaining = others.length - unhealthyIn(others).length;
   if (remaining >= needed) return [];
   const unhealthy = unhealthyIn(voters);
-  // Two members lose their quorum without either one, so they could never change unless changes without an interruption
-  // pass.
+  // A healthy pair allows changes that don't interrupt the node. Otherwise, neither member could ever change.
   const isHealthyPair = members.length === 2 && unhealthy.length === 0;
   if (isHealthyPair && !interrupts) return [];
   return [

@@ -16,8 +16,8 @@ const lostRedundancy = /^(OSD_(\w+_)?DOWN|MON_DOWN|PG_(AVAILABILITY|DEGRADED)|OB
 type Short = Shortage & { holding: Holding };
 
 /**
- * The shortage of a volume whose replicas are all on offline nodes. It blocks no reboot: the volume is faulted until
- * one of those nodes returns, and no reboot harms it.
+ * Stand-in result for a Longhorn volume whose replicas are all on offline nodes. It blocks no reboot, because the
+ * volume stays faulted until one of those nodes returns, whatever the other nodes do.
  */
 const away: Shortage = { places: [], blocksReboots: false, before: "", after: "" };
 
@@ -41,7 +41,7 @@ export class StorageRecovery {
     this.hasEnoughNodes = false;
   }
 
-  /** Returns what has not recovered. @throws LastingError if it cannot recover on these nodes */
+  /** Returns the Ceph clusters and volumes that haven't recovered. @throws LastingError if too few nodes are left */
   async reasons(clusters: CephCluster[], volumes: LonghornVolume[], kubectl: Kubectl): Promise<Unmet[]> {
     const ceph = clusters.flatMap((cluster) => this.cephReasons(cluster));
     const hurt = volumes.filter(({ status }) => status?.robustness === "degraded" || status?.robustness === "faulted");

@@ -36,7 +36,7 @@ export interface NodeUpdate {
   isHung?: boolean;
   /** Whether the change can stop its controller manager or scheduler. @default false */
   changesLeaders?: boolean;
-  /** Leaders that must work after the change. @default not checked */
+  /** Check that a controller manager and a scheduler work as leaders after the change. @default not checked */
   leaders?: Leaders;
   /** Change of the node, for messages. @default "applied its new configuration" */
   change?: string;
@@ -49,7 +49,7 @@ export interface Wait extends Pick<Change, "interrupts" | "etcd"> {
   wave?: string[];
 }
 
-/** The nodes that are passing the gate or have failed to, and the waits for them and for the rest of the cluster. */
+/** Tracks which nodes are changing or still unhealthy, and waits for the cluster before and after each change. */
 export class RolloutState {
   readonly inProgress = new Map<string, NodeUpdate>();
   /** Changed nodes that are not known to be healthy. */

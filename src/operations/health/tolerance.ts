@@ -17,7 +17,7 @@ import { WaveRequest } from "./wave-request.ts";
 /** Time for which Kubernetes must not answer before a node reboots without a drain. */
 const silentSeconds = 30;
 
-/** Result of a check, with what it has read of Kubernetes. `nodes` is empty if no pod can move. */
+/** Result of a check, with the nodes and static pods that it read. `nodes` is empty if no API can drain the node. */
 export interface ToleranceResult extends Partial<KubernetesState> {
   /** Why the cluster cannot lose the node now; empty if it can. */
   reasons: Unmet[];
@@ -80,7 +80,7 @@ export class Tolerance {
     }
   }
 
-  /** All requests run together. */
+  /** Reads etcd, Kubernetes, the kubelets and the replicas in parallel. */
   private async observe(request: Request, health: Promise<EtcdHealth[]>, tools: Tools): Promise<Facts> {
     const { node, interrupts, changing, planned, requireReady } = request;
     const { talosctl, kubectl, kubeconfig } = tools;
@@ -121,7 +121,7 @@ export class Tolerance {
     const unknown = nodes.filter(({ name }) => !this.asked.has(name));
     const problems = unknown.map(async (node) => {
       const kubelet = await observe(() => talosctl.service(node, "kubelet"));
-      // Kubernetes' view of the node decides for now, so that a node whose Talos API is down blocks no repair.
+      // If Talos doesn't answer, rely on the node's readiness in Kubernetes, so that this node blocks no repair.
       if (!kubelet.isKnown) return [];
       if (!kubelet.value.isHealthy) return [{ name: node.name, reason: kubeletReason(node, kubelet.value) }];
       this.asked.add(node.name);

@@ -6,7 +6,9 @@ export function afterUp<T>(value: T): T | string {
   return pulumi.runtime.isDryRun() ? pulumi.runtime.unknownValue : value;
 }
 
-/** Returns whether this is a preview with `--save-plan`. If the command line is unknown, the user sets a variable. */
+/**
+ * Returns whether this is a preview with `--save-plan`. `ORRERY_SAVE_PLAN` stands in for an unreadable command line.
+ */
 export function savesPlan(): boolean {
   return pulumi.runtime.isDryRun() && (engineCommand().savesPlan || Boolean(process.env.ORRERY_SAVE_PLAN));
 }

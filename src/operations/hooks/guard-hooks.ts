@@ -57,7 +57,11 @@ export function verdictLog(): (verdict: Verdict) => void {
   };
 }
 
-/** @param name of the hook, unique in the stack */
+/**
+ * Creates a hook that runs a guard before a step. In `up`, a refusal fails the step. A preview only logs it, unless the
+ * guard is registered with `preview: "ends"`.
+ * @param name of the hook, unique in the stack
+ */
 export function guardHook(guardName: GuardName, name: string, guard: Guard, mode?: GuardMode): pulumi.ResourceHook {
   const isEnforced = !pulumi.runtime.isDryRun() || guards[guardName].preview === "ends";
   const report = verdictLog();
@@ -89,8 +93,8 @@ export function kubeconfigFor(kubeconfig: pulumi.Output<string>): (step?: Step) 
 }
 
 /**
- * Returns a function that reads something from the cluster once in the preflight, and once for the engine's steps. It
- * returns undefined if the cluster is only planned.
+ * Returns a function that caches `read`, with one result for the preflight and another for the engine's steps. That
+ * function returns undefined if the cluster doesn't exist yet.
  */
 export function readOnce<T>(
   kubeconfig: pulumi.Output<string>,

@@ -67,8 +67,8 @@ export function deletionLog(): (change: PlannedChange, urn: string) => void {
 }
 
 /**
- * Creates a log function for the progress of a step. A resource only gets its URN after its step, and until then the SDK
- * would hold back this message and all later ones.
+ * Creates a log function for the progress of a step. It takes a URN, because the SDK would delay a message about a
+ * resource, and all later messages, until that resource's step has ended.
  */
 export function progressLog(): (message: string, urn: pulumi.Input<string>) => void {
   return AsyncResource.bind((message: string, urn: pulumi.Input<string>) => {

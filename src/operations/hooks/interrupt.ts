@@ -28,7 +28,7 @@ export function interruptSignal(): AbortSignal | undefined {
   return interrupted;
 }
 
-/** Ends an interrupted program whose engine has finished. It could only print that its messages are not delivered. */
+/** Exits if Ctrl-C was pressed. Without its engine, the program would only print errors about undelivered messages. */
 export function exitIfInterrupted(): void {
   if (interrupted?.aborted) process.exit(errorWasReported);
 }

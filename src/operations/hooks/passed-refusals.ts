@@ -1,7 +1,7 @@
 /**
- * Enforces refusals that could not stop the whole run in advance. Only Pulumi's engine knows which resources of an
- * update with `--target` change. And if Orrery cannot read the engine's command line, the run may be a destroy. So such
- * a run continues, and an update is refused at each step that a refusal is about.
+ * Enforces a guard's refusal step by step, for runs that it can't stop in advance: an update with `--target`, whose
+ * steps only Pulumi's engine knows, and a run that might be a destroy. Such a run passes the guard, and hooks then fail
+ * each step of an update that the refusal affects.
  */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
@@ -16,7 +16,7 @@ import { failForRefusals } from "./strict-preview.ts";
 export interface PassedRefusal extends Refused {
   guard: GuardName;
   /**
-   * Beginnings of the names of the resources in `PlatformAddons` that it is about. @default all resources that the
+   * Limits the refusal to the resources in `PlatformAddons` with these name prefixes. @default all resources that the
    * guard's `affects` names
    */
   prefixes?: readonly string[] | undefined;
@@ -39,7 +39,7 @@ class PassedRefusals {
   /** Whether the run reinstalls a broken node. That can be the way out of a refusal, so refusals are then ignored. */
   isReplacing = false;
   private readonly refusals: PassedRefusal[] = [];
-  /** Types and names of the resources since {@link watch}. */
+  /** Types and names of the resources that the program has declared since {@link watch} was called. */
   private readonly planned = new Set<string>();
   private readonly isPreview = pulumi.runtime.isDryRun();
   private warn?: (text: string, refusals: readonly Refused[]) => void;
@@ -50,7 +50,7 @@ class PassedRefusals {
     this.watch();
   }
 
-  /** Adds hooks to the resources from now on. Call it early if a refusal can follow their construction. */
+  /** Adds the enforcing hooks to all resources declared from now on. Call it early if {@link add} can come later. */
   watch(): void {
     // Mocks call no hooks.
     if (this.warn || isMocked()) return;

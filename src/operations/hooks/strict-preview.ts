@@ -1,6 +1,6 @@
 /**
- * Fails a preview of plain Pulumi if a guard refuses a change. This strict mode depends on the Pulumi command and on
- * `ORRERY_FAIL_ON_REFUSAL`.
+ * Strict mode: fails a preview of plain Pulumi if a guard refuses a change, instead of only warning.
+ * `failingRefusalsOf` decides which refusals count, from the Pulumi command and `ORRERY_FAIL_ON_REFUSAL`.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -33,7 +33,7 @@ export function failForRefusals(verdicts: readonly ReportedVerdict[]): void {
     failAfterPlan("`up` would refuse a change; the other messages have the reasons");
 }
 
-/** Returns whether the refusal of a guard only stops this run if one of its targets has an affected step. */
+/** Returns whether a guard's refusal is deferred: with `--target`, it only fails the steps that it affects. */
 export function waitsForStep(guard?: string): boolean {
   return engineCommand().selection.targets.length > 0 && guards[guard as GuardName]?.affects !== undefined;
 }

@@ -1,4 +1,7 @@
-/** Finds a downstream cluster through its management cluster, also while it is being created. `management` is a kubeconfig. */
+/**
+ * Finds a downstream cluster through its management cluster, even while the downstream cluster is being created.
+ * `management` is the management cluster's kubeconfig.
+ */
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { explained } from "../../model/message.ts";

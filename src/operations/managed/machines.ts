@@ -53,7 +53,7 @@ export interface Machine {
   isDraining?: true;
   /** Whether it has the hook that delays its deletion until its volumes are checked. @default false */
   hasLastCopyHook?: true;
-  /** Whether a user has chosen it for the next scaling down. */
+  /** Whether it has the annotation `delete-machine`, so that the next scale-down deletes it first. */
   goesFirst: boolean;
   phase: string;
   /** Message of Cluster API; empty if there is none. */

@@ -48,7 +48,7 @@ interface MoveOptions extends OperationOptions {
   changes: NodeChanges;
   /** Nodes that `--target` or `--exclude` leaves out. @default none */
   spared?: ReadonlySet<string>;
-  /** Restores absent nodes first. */
+  /** Brings absent nodes back into the cluster, before a node moves. */
   rejoin: (change: "configurations") => Promise<void>;
 }
 
@@ -70,7 +70,10 @@ export class AddressMoves extends Operation<MoveOptions> {
     return this.displaced;
   }
 
-  /** Runs before a node gets another configuration, and does nothing if it has had its planned address all along. */
+  /**
+   * Drains and reboots a node into its planned address, before the provider applies its configuration. If an earlier
+   * run has already moved it, only waits for the node and its etcd member. Does nothing if the address is unchanged.
+   */
   async move(name: string): Promise<void> {
     const { cluster, deployed, gate, changes, healthTimeoutSeconds } = this.options;
     const node = cluster.nodes.find((each) => each.name === name);
@@ -87,8 +90,7 @@ export class AddressMoves extends Operation<MoveOptions> {
     if (cluster.isNew)
       return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
     await this.options.lock.hold();
-    // Install empty machines first. The machine at the new address can be one, as all are after a move to another
-    // subnet.
+    // Install empty machines first: a node that seems to have moved can be an empty machine, as after a subnet change.
     await this.options.rejoin("configurations");
     if (isBehind) {
       // Upgrade first: once the node has its new configuration, nothing would show that it still needs other
@@ -118,8 +120,8 @@ export class AddressMoves extends Operation<MoveOptions> {
 }
 
 /**
- * Returns a reason while etcd still has a member's old peer address. A member is healthy as soon as it reaches its
- * peers, but they must also reach it before the next node moves.
+ * Returns a reason while etcd still has a member's old peer address. A member is healthy as soon as it can connect to
+ * its peers, but they must also know its new address before the next node moves.
  */
 async function peerReasons(node: GateNode, { talosctl }: Tools): Promise<string[]> {
   const [members, own] = await Promise.all([talosctl.etcdMembers(node), talosctl.addresses(node)]);

@@ -14,8 +14,8 @@ export const joinProgram = `${bootstrapProgram} join`;
 export const revertsKey = "ORRERY_REVERTS";
 
 /**
- * Environment variable with the time of the last repair. It belongs to the marker resource in `repairs.ts`, a Pulumi
- * command that runs nothing.
+ * Environment variable with the time at which `up` last repaired a node. `repairs.ts` changes it on a command resource
+ * that runs nothing, because Pulumi's reaction shows whether the run is an update.
  */
 export const repairedKey = "ORRERY_REPAIRED";
 

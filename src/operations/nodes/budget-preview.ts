@@ -27,7 +27,7 @@ export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | 
     warnOfBudgets(found, this.options);
   }
 
-  /** Only warns about a failure, because the drain in `up` obeys the budgets anyway. */
+  /** Reads the blocking budgets. If that fails, it only warns, because the drain in `up` obeys the budgets anyway. */
   private async read(): Promise<Budget[]> {
     const seen = await whileAnswering(() => observe(() => lastingBudgets(this.live.kubectl)));
     if (seen?.isKnown === false)

@@ -35,7 +35,7 @@ export interface ConfigurationPreviewOptions extends Pick<OperationOptions, "clu
   isUpgrade?: boolean;
   /** Reports the upgrade to the versions of the new configurations, once in a preview. */
   describeUpgrade: () => Promise<void>;
-  /** Receives a node that `up` drains. */
+  /** Reports what would block the drains of these nodes. */
   describeDrains: (nodes: string[]) => Promise<void>;
   /** Returns why a control plane node can never reboot: etcd has exactly two members. */
   pairProblem: (node: string) => Promise<string | undefined>;
@@ -122,9 +122,9 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
   }
 
   /**
-   * Returns whether `up` must start although a node cannot get its configuration. That is so while a node is being
-   * reinstalled, because the way out of such a refusal is to reinstall one node at a time, while the others still
-   * refuse. It is also so if etcd is down, because the configuration can be the repair.
+   * Returns whether a refusal must not stop `up` from starting, because the run might repair the cluster. That's the
+   * case if the cluster is new, etcd is down, or a node is being reinstalled. Some refused changes can only be made by
+   * reinstalling one node at a time, while the remaining nodes still refuse them.
    */
   private async isRepair(): Promise<boolean> {
     const { cluster, isReplacing, configured = cluster.nodes } = this.options;

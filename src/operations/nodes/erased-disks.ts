@@ -12,7 +12,7 @@ export interface ErasureAccess {
   warn?: (message: string) => void;
 }
 
-/** The members of `RunSteps` that the operations on nodes call. `folder` has the cluster's local files. */
+/** Callbacks that a feature can implement as part of its `RunSteps`. `folder` has the cluster's local files. */
 export interface ErasureSteps {
   /** Runs before a pod can use the new disks. It gets no access while the cluster has no Kubernetes API. */
   beforeErasure?(folder: string, node: string, erasure: Erasure, access: ErasureAccess | undefined): Promise<void>;

@@ -30,9 +30,7 @@ export interface InstallationOptions
 /** A node that is not installed yet, or has not joined yet. */
 export interface Awaited {
   node: GateNode;
-  /**
-   * Why the node has not arrived, reported unless it is installing Talos. Undefined if only an installation is awaited.
-   */
+  /** Why the node isn't ready; not shown while it installs Talos. Undefined if only its installation is awaited. */
   reason?: Unmet;
 }
 
@@ -61,9 +59,9 @@ export class Installations {
 
   /**
    * Waits for nodes, and configures each one that is in maintenance mode, once.
-   * @param awaited returns the nodes that have not arrived
+   * @param awaited returns the nodes that aren't ready yet
    * @param group all of the nodes, for the progress: `3 control planes`. @default not shown
-   * @returns what each node lacks after the timeout, or after an installation has failed; empty if all have arrived
+   * @returns what each node lacks after the timeout, or after an installation has failed; empty if all are ready
    */
   async wait(goal: string, awaited: () => Promise<Awaited[]>, group?: string): Promise<string[]> {
     const followAll = async (): Promise<Unmet[]> =>

@@ -11,7 +11,7 @@ import { fieldManager, listType } from "../clients/kubectl.ts";
 import type { Tools } from "../clients/live-cluster.ts";
 import type { LonghornNode } from "../observed/storage/volume-longhorn.ts";
 
-/** A failure is only reported, because it must not stop the recovery of a node. */
+/** Clears the stored disk UUIDs of these nodes. Only logs a failure, which must not stop the recovery of a node. */
 export async function renewLonghornDisks(
   nodes: readonly string[],
   { kubectl }: Pick<Tools, "kubectl">,

@@ -41,7 +41,10 @@ interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
 }
 
 export class MetalReplacement extends Operation<MetalReplacementOptions> {
-  /** @throws Error unless an empty machine waits for the node afterwards, or is being installed */
+  /**
+   * Removes the node from its cluster, and resets its machine. Skips both if the machine is already empty.
+   * @throws Error unless an empty machine waits for the node afterwards, or is being installed
+   */
   async empty(): Promise<void> {
     const { cluster, plan, isBootedLater } = this.options;
     const node = cluster.nodes.find(({ name }) => name === plan.name) as GateNode;

@@ -8,7 +8,7 @@ import { Operation, type OperationOptions } from "../clients/operation.ts";
 const answerSeconds = 90;
 
 interface EndpointOptions extends OperationOptions, Pick<AddressPlan, "endpoint" | "vip"> {
-  /** Rejects runs that are not updates, such as a destroy. */
+  /** Throws in a destroy or a refresh, which must skip the final check. */
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
 }
 

@@ -84,7 +84,7 @@ interface NodeHooksArgs extends Pick<MachineContext, "facts" | "config" | "share
   deployedStack: DeployedStack;
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;
-  /** Whether this is a preview of the Orrery CLI. @default false */
+  /** Whether the Orrery CLI started this preview, and corrects the state before it deploys. @default false */
   correctsState?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. */
   beforeChanges: () => Promise<void>;
@@ -107,8 +107,7 @@ export class NodeHooks {
   /** Waits until the control planes have installed Talos. */
   readonly beforeBootstrap: pulumi.ResourceHook;
   /**
-   * Returns nodes to the stack file's versions, if the user has reverted an interrupted upgrade there. @default nothing
-   * to revert
+   * Rolls nodes back after the user has reverted an interrupted upgrade in the stack file. @default nothing to revert
    */
   readonly revert?: pulumi.ResourceHook;
   /** Versions of a reverted upgrade, until no node runs them. */
@@ -122,7 +121,7 @@ export class NodeHooks {
   private readonly stack = pulumi.getStack();
   private readonly reportDeletion = deletionLog();
   private readonly proxmox: ProxmoxApi;
-  /** Folder for the local notes about erased disks. Unset during a recovery of etcd, which keeps its own notes. */
+  /** Folder for local notes of which disks were erased, until their PVCs are marked. Unset during an etcd recovery. */
   private readonly erasureFolder?: string;
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
@@ -139,8 +138,7 @@ export class NodeHooks {
     // The folder with the cluster's credentials is next to that of the snapshots.
     if (deployed.isBootstrapped && !args.awaitsEtcd) this.erasureFolder = join(dirname(snapshots.folder), name);
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
-    // Announcements belong to no component. That hides them in `orrery`, which has already announced the whole plan and
-    // only shows the messages of components.
+    // Log announcements without a component, so that the `orrery` CLI hides them: it has already shown the plan.
     const announce = hookLog("info");
     const progress = statusLog(component);
     const isNewCluster = !deployed.isBootstrapped && !args.awaitsEtcd;
@@ -255,7 +253,9 @@ export class NodeHooks {
     return !texts.includes(undefined) && (await this.operations()).isUpgraded();
   }
 
-  /** Runs a hook's work as a step of the rollout, and notes that the run is an update. */
+  /**
+   * Runs a hook's work as a step of the rollout. That proves that the run is an update, so node repairs are allowed.
+   */
   private step<T>(work: (operations: NodeOperations) => Promise<T>): Promise<T> {
     this.repairs.noteUpdate();
     const result = this.lock.step(async () => work(await this.operations()));
@@ -266,7 +266,7 @@ export class NodeHooks {
     return result;
   }
 
-  /** Runs what the hook of a node's configuration would run up to the upgrade, in the same order. */
+  /** Runs the steps of a node's `beforeUpdate` hook up to and including the cluster's upgrade, in the same order. */
   private upgradeBefore(name: string): Promise<void> {
     return this.step(async ({ created, configurations: { changes, moves, newEndpoint, repairFirst } }) => {
       // Stop after a failed node. With `--continue-on-error`, the engine only skips resources that have a stored
@@ -317,8 +317,8 @@ export class NodeHooks {
   }
 
   /**
-   * Shows the marker resource of `repairs.ts` in a preview. `up` only needs it if no {@link step} runs before the
-   * repairs.
+   * Makes a preview show a change if `up` would repair nodes. The change is to a no-op resource (see `repairs.ts`),
+   * which `up` updates to prove that it is not a destroy or a refresh, unless a {@link step} has proven that.
    */
   private async announceRepairs(): Promise<void> {
     const { facts, resourceOf, deployed } = this.args;
@@ -482,9 +482,9 @@ export class NodeHooks {
   }
 
   /**
-   * Resets the bare-metal machines of a destroyed cluster that have no resource, because the response to their first
-   * configuration was lost. If the stack has no deletion guard (the resource whose deletion announces a destroy), a
-   * destroy only shows when the secrets are deleted. The other new machines are then reset here too.
+   * During a destroy, resets bare-metal machines that run a configuration which is not in the state, because the
+   * response to it was lost. Before the first successful `up`, a destroy might only be noticed when the cluster's
+   * secrets are deleted. In that case, this resets the other bare-metal machines too, except imported ones in `kept`.
    */
   readonly resetUnrecorded = once(async (): Promise<void> => {
     const { deployedStack } = this.args;

@@ -44,7 +44,7 @@ const namedPods = 8;
 
 interface NodeMetadataOptions extends Pick<OperationOptions, "cluster" | "log" | "lock"> {
   planned: readonly Pick<NodePlan, "name" | "role" | "settings">[];
-  /** Whether to also restore what a user has removed, or what a node without a record lacks. */
+  /** Whether the state was refreshed. The run then also restores taints and labels that a user has removed. */
   isRefreshed: boolean;
   /** Runs before the end of a rollout changes a node, and can reject that. */
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
@@ -103,8 +103,8 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   }
 
   /**
-   * Reports in a preview the nodes that {@link finish} changes without an edit. Returns the nodes for which an earlier
-   * run has left work unfinished.
+   * Reports in a preview the taints and labels that {@link finish} will apply although no configuration changes.
+   * Returns the names of these nodes.
    */
   async describeDue(seen: readonly KubernetesNode[]): Promise<string[]> {
     const nodes = this.candidates(seen).filter(({ name }) => seen.some((node) => node.name === name));

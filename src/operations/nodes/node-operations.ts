@@ -65,7 +65,7 @@ interface NodeOperationsArgs
   reportUpgrade: (upgrade: PlannedUpgrade) => void;
   /** Nodes that `--target` or `--exclude` leaves out. @default none */
   spared?: ReadonlySet<string>;
-  /** Runs before an absent node is changed, and can reject that. */
+  /** Runs before a node is repaired. Throws in a destroy or a refresh, or if `--target` leaves the node out. */
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
   /** Runs before anything starts the upgrade, and can reject that. */
   beforeUpgrade: () => Promise<void>;

@@ -68,7 +68,7 @@ import { Arrival } from "./wait-for-install.ts";
 
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
-  /** Runs before a node is changed, and can reject that. */
+  /** Runs before a node is repaired. Throws in a destroy or a refresh, or if `--target` leaves the node out. */
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
   /** Returns whether this run starts the VM of a node. */
   isStarted: (node: string) => boolean;
@@ -118,15 +118,15 @@ export class Rejoin extends Operation<RejoinOptions> {
     const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
     await new Arrival(this.options).afterBootstrap(absent, isInstalling);
     await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
-    // Try again to mark PVCs on erased disks. The first attempt can have failed at a webhook that needed a restored
-    // node.
+    // Retry marking the PVCs that lost their data with an erased disk. The first attempt might have failed because a
+    // webhook needed one of the restored nodes.
     await catchUpOnErasures(this.options.erasureFolder, { live: this.live, warn: log });
   }
 
   /**
-   * Restores absent nodes before other nodes change, once in a run for each kind of change.
-   * Leaves a node to {@link run} if it is in neither etcd nor Kubernetes and this run creates its configuration.
-   * Before machines change, the same applies if this run creates its machine, which may not exist yet.
+   * Restores absent nodes before other nodes change, once in a run for each kind of change. It skips a node that is in
+   * neither etcd nor Kubernetes if this run still has to create its configuration or, before VMs change, its VM.
+   * {@link run} handles that node later.
    */
   runBefore(change: "machines" | "configurations"): Promise<void> {
     const { machines, configurations } = this.options.created;
@@ -146,10 +146,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     return done;
   }
 
-  /**
-   * Configures the empty machines of a cluster without etcd, because a snapshot can only be restored on configured
-   * ones.
-   */
+  /** Configures the empty machines of a cluster without etcd, because restoring a snapshot needs configured nodes. */
   async prepareRestore(): Promise<void> {
     const { cluster, created } = this.options;
     // Wait for all control plane nodes, because an interrupted run can have created a VM that still boots.
@@ -364,8 +361,7 @@ export class Rejoin extends Operation<RejoinOptions> {
 
   private async configureLost(lost: Absence[], tools: Tools): Promise<void> {
     const { cluster, created } = this.options;
-    // Skip new nodes, which wait for their Pulumi resource. Without it in the state, nothing would remove them from the
-    // cluster again.
+    // Leave new nodes to their Pulumi resource. Unless that resource is in the state, no later run could remove them.
     const isRecorded = ({ name }: GateNode) => !created.configurations.has(name);
     for (const { node, remedy } of lost) if (remedy === "configure" && isRecorded(node)) await this.apply(node, tools);
     // Configure lost workers now. After a restore, Kubernetes reports them as ready for a minute, so the next `up`
@@ -419,8 +415,8 @@ export class Rejoin extends Operation<RejoinOptions> {
   }
 
   /**
-   * Returns the control plane nodes without etcd data. Empty unless all of them lack data, or at least one has no
-   * configuration.
+   * Returns the control plane nodes that have lost their etcd data. A node that is configured but empty only counts if
+   * all are, or if another one has no configuration.
    */
   private async lostControlPlanes(tools: Tools): Promise<Absence[]> {
     const { cluster, created } = this.options;

@@ -57,8 +57,8 @@ export class Removal extends Operation<RemovalOptions> {
   private previewed?: Promise<Observation<VolumeCopies>>;
 
   /**
-   * Runs before the machine of a node is deleted. Does nothing for a planned node, which is only deleted with its whole
-   * cluster.
+   * Takes a node out of the cluster before its machine is deleted, one node at a time. Does nothing if the node is
+   * still in the stack file, because its whole cluster is then being deleted.
    * @throws Error if the cluster does not tolerate the removal; the node still exists then
    */
   async leave(node: LeavingNode): Promise<void> {
@@ -151,7 +151,7 @@ export class Removal extends Operation<RemovalOptions> {
     );
   }
 
-  /** Resets a machine of a destroyed cluster. With its configuration, it would keep running. */
+  /** Resets a bare-metal machine of a destroyed cluster, which would otherwise keep running. */
   async reset(node: NodeAddress): Promise<void> {
     await resetMachine(node, { ...this.options, isDestroyed: true }, await this.live.connect());
   }

@@ -1,7 +1,7 @@
 /**
- * Applies new configurations to broken nodes before any other node. Pulumi begins with the control planes, whose health
- * gate would wait for the broken nodes, so the fix would never reach those. Pulumi's order cannot depend on the nodes'
- * health, because that order is part of a saved plan.
+ * Applies new configurations to broken nodes first, outside of Pulumi. Pulumi starts with the control plane nodes,
+ * whose health check waits for the broken nodes, so it would never get to apply the fix. Its order can't depend on the
+ * nodes' health, because that order is part of a saved plan.
  */
 
 import { messageOf } from "../../model/message.ts";
@@ -41,7 +41,7 @@ export class RepairFirst extends Operation<RepairOptions> {
    */
   run(first: string): Promise<void> {
     const { cluster } = this.options;
-    // Keep the usual order if the endpoint changes, because it must reach the control plane nodes first.
+    // Keep the usual order if the endpoint changes, because the control plane nodes must get the new one first.
     if (cluster.isNew || cluster.hasNewEndpoint) return Promise.resolve();
     this.started ??= this.repairAll(first);
     return this.started;
@@ -65,8 +65,8 @@ export class RepairFirst extends Operation<RepairOptions> {
   }
 
   /**
-   * Returns the change that may repair a node. Empty if the node does not answer, has no change, gets a new address, or
-   * must be refused. The node's own hook handles those cases.
+   * Returns the configuration change that may repair a node. Empty if the node doesn't answer or gets a new address, or
+   * if the change is empty or would be refused. The node's own hook handles those cases.
    */
   private async repairOf(node: GateNode, tools: Tools): Promise<Repair[]> {
     if (this.options.spared?.has(node.name)) return [];

@@ -1,6 +1,7 @@
 /**
- * Ensures that nodes are only repaired in `pulumi up`. The program also runs for `destroy --run-program` and
- * `refresh --run-program`, and cannot always read its command line. But only an update calls `beforeCreate` and
+ * A "repair" changes a node although none of its resources changes, for example to finish an interrupted reboot. This
+ * file ensures that repairs only happen in `pulumi up`. The program also runs for a destroy or a refresh with
+ * `--run-program`, and can't always read Pulumi's command line. But only an update calls `beforeCreate` and
  * `beforeUpdate` hooks, so such a call proves that the run is an update.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`refreshMode`, `destroyMode`).
  */
@@ -19,8 +20,8 @@ export class NoUpdate extends Error {}
 class SparedNode extends NoUpdate {}
 
 /**
- * Returns the deployed nodes that a run must leave alone: `--exclude` can match one of their resources, or `--target`
- * matches none.
+ * Returns the deployed nodes that a run must leave alone. With `--target`, these are the nodes with neither their VM
+ * nor their configuration selected. With `--exclude`, it is enough that one of the two is excluded.
  * @param urns of all resources in the state
  */
 export function sparedNodes(selection: Selection, urns: readonly string[]): Set<string> {
@@ -86,7 +87,7 @@ export class Repairs {
     }
   }
 
-  /** Shows in a preview what {@link requireUpdate} does in `up`. */
+  /** Makes a preview show the change of the marker resource that {@link requireUpdate} causes in `up`. */
   announce(): void {
     if (this.isUpdate) return;
     this.resource ??= this.register();
@@ -96,7 +97,7 @@ export class Repairs {
   /**
    * Must be called before a repair. Unless a hook has already run, changes the marker resource to find out whether this
    * is an update.
-   * @param nodes that the repair changes. @default it can change any node
+   * @param nodes that the repair changes. @default the repair can change any node
    * @throws NoUpdate in a destroy, a refresh, and an update that leaves out one of these nodes or targets other
    * resources
    */

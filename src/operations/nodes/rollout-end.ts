@@ -75,7 +75,10 @@ export interface PlannedRepairs {
   pending?: string[];
 }
 
-/** The work after the last node has changed. It finishes what Pulumi cannot see, such as an interrupted reboot. */
+/**
+ * Runs after the last node has changed, and does the "repairs": work for which Pulumi sees no change in a resource,
+ * such as finishing an interrupted reboot.
+ */
 export class RolloutEnd {
   private readonly args: RolloutEndArgs;
 
@@ -83,7 +86,7 @@ export class RolloutEnd {
     this.args = args;
   }
 
-  /** A preview changes nothing, and returns the nodes that `up` would repair. */
+  /** Waits for new nodes and runs the repairs. A preview instead returns the nodes that `up` would repair. */
   async run(operations: EndOperations): Promise<PlannedRepairs> {
     if (this.args.awaitsEtcd) return operations.rejoin.prepareRestore().then(() => ({}));
     // If all nodes are new, there is nothing to repair, and only their installation is left.
@@ -131,8 +134,8 @@ export class RolloutEnd {
   }
 
   /**
-   * Returns a test for whether this run has applied a node's first configuration. It goes by the resource's ID, which
-   * stays unknown if `up --target` skips the resource.
+   * Returns a test for whether this run has applied a node's first configuration. The test uses the ID of the
+   * configuration's resource, which stays unknown if `up --target` skips the resource.
    */
   private newlyConfigured({ created }: EndOperations): (node: string) => boolean {
     const configured = new Set<string>();
@@ -150,7 +153,7 @@ export class RolloutEnd {
 
   /**
    * Warns about nodes that have left the stack file but were never in the state, because the response to their first
-   * configuration was lost. Pulumi cannot remove them.
+   * configuration was lost. Pulumi can't remove these nodes.
    */
   private reportForgotten({ rejoin, options: { log } }: EndOperations): void {
     const { facts, deployed } = this.args;
@@ -234,8 +237,8 @@ export class RolloutEnd {
   }
 
   /**
-   * Enables the HA anti-affinity rule that was suspended for a migration, and returns its nodes. A preview only reports
-   * them.
+   * Re-enables the HA anti-affinity rule of the control plane VMs if a migration has left it disabled, and returns the
+   * rule's nodes. A preview only reports them.
    */
   private async finishMoves({ options }: EndOperations): Promise<string[]> {
     const { name, nodes } = this.args.facts;

@@ -1,13 +1,14 @@
 import { ClusterLock } from "../guards/cluster-lock.ts";
 
 /**
- * The cluster's lock during an `up`. It is kept between the hooks of a rollout. Pulumi does not tell the program when
- * the update ends, so each step after the rollout, or after a failure, releases the lock.
+ * The cluster's lock during an `up`, which stays held from one hook to the next. Pulumi doesn't tell the program when
+ * the update ends. So once the rollout has ended or a step has failed, the lock is released whenever no step is
+ * running.
  */
 export class RolloutLock extends ClusterLock {
   private steps = 0;
   private isOver = false;
-  /** Runs whenever the lock is confirmed, and can refuse the step. */
+  /** Called after each {@link hold} that has the lock. It throws to refuse the step, as for an outdated state. */
   check?: () => Promise<void> | undefined;
 
   override async hold(): Promise<void> {

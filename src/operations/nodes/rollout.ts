@@ -51,7 +51,7 @@ export function rolloutPredecessors(waves: NodePlan[][], deployed: Deployed): Ma
 /**
  * Maps each control plane node to the one that must be healthy before it can change. Empty for a new cluster. A node
  * that joins a running cluster also waits, because it changes the etcd quorum.
- * @param holder of the VIP, which changes after all other running control planes. @default unknown
+ * @param holder the node with the VIP, which changes last among the running control plane nodes. @default unknown
  */
 export function controlPlanePredecessors(
   nodes: NodePlan[],

@@ -12,8 +12,8 @@ import { whenKnown } from "../hooks/hooks.ts";
 import type { ExpectedSystem } from "../observed/running-differences.ts";
 
 /**
- * Returns the nodes whose machine or configuration this run creates, because the state lacks it. A machine also counts
- * if its system disk was emptied, or if bare metal has another MAC address than in the state.
+ * Returns the nodes whose machine or configuration this run creates, because it is missing from the state. A VM also
+ * counts as created if `replace` has erased its system disk, and a bare-metal machine if its MAC address has changed.
  */
 export function createdIn({ facts, deployed }: Pick<MachineContext, "facts"> & { deployed: Deployed }): Created {
   const nodesWith = (isCreated: (node: NodePlan, state: DeployedNode | undefined) => unknown) =>

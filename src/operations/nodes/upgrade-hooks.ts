@@ -1,7 +1,7 @@
 /**
- * The hooks of the Pulumi resource that stands for a cluster's upgrade. They run the upgrade right before the first
- * node that needs it. If the resource has no change, for example after an interruption, the hook of that node runs the
- * upgrade instead.
+ * The hooks of the Pulumi resource that stands for a cluster's upgrade. They upgrade the whole cluster right before
+ * Pulumi applies the first configuration with new versions. If the upgrade's resource has no change, for example after
+ * an interruption, the hook of that configuration runs the upgrade instead.
  */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
@@ -26,11 +26,11 @@ import { partialUpgradeProblem, selectedParts, type UpgradeParts } from "../upgr
 interface UpgradeHooksArgs {
   facts: ClusterFacts;
   deployed: Deployed;
-  /** Nodes that run the Talos version of another Orrery release before the rest of the cluster. @default none */
+  /** Nodes that get a new Talos version before the rest of the cluster. @default none */
   canaries?: Canaries;
   systems: PlannedSystems;
   configurations: ReadonlyMap<string, pulumi.Output<string>>;
-  /** Whether this is a preview of the Orrery CLI, whose `up` always has all resources. @default false */
+  /** Whether the Orrery CLI runs this preview. The checks for a partial upgrade are then skipped. @default false */
   correctsState?: boolean;
   /**
    * Returns whether Pulumi has upgraded Cilium, if that must happen before the nodes. @default Cilium need not go first
@@ -52,7 +52,7 @@ export class UpgradeHooks {
   private readonly stored?: UpgradeInputs;
   /**
    * Deployed nodes that get a configuration with other versions. Only these start an upgrade. A node that merely runs
-   * an older version does not, because its rollback can be deliberate.
+   * an older version does not, because the user may have rolled it back on purpose.
    */
   private readonly due: Promise<string[]>;
   /** Names of the resources that the engine has planned or begun to change. */
@@ -89,7 +89,7 @@ export class UpgradeHooks {
   }
 
   /**
-   * Creates the resource with these hooks.
+   * Calls `create` to create the upgrade's resource with these hooks.
    * @param first resolves to the first of {@link waiting} in this run
    */
   attach(
@@ -141,7 +141,7 @@ export class UpgradeHooks {
     await this.running;
   }
 
-  /** Must be called before anything starts the upgrade. @throws Error if the run only contains a part of it */
+  /** Must be called before anything starts the upgrade. @throws Error if the run skips a part of the upgrade */
   async requireWhole(): Promise<void> {
     enforce(await this.verdictOnSelection());
     const isStarted = (await this.due).length > 0 && this.isRegistered;
@@ -156,7 +156,7 @@ export class UpgradeHooks {
     return this.selection.withDependents ? allowed : this.verdictOnSelection();
   }
 
-  /** Fails a preview whose plan only contains a part of the upgrade. A destroy and a refresh contain none. */
+  /** Fails a preview that plans some of the upgrade's resources, but not all. A destroy or a refresh passes. */
   async checkPreview(): Promise<void> {
     const { deployed, resourceOf, correctsState } = this.args;
     const due = await this.due;

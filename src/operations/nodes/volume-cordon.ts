@@ -1,6 +1,7 @@
 /**
- * Keeps pods off a new node until its user volumes are ready. The node is ready without them, and pods would write to
- * the system disk instead. Longhorn's DaemonSet ignores the cordon, but Longhorn puts no replica on such a node.
+ * Keeps pods off a new node until its user volumes are ready. Kubernetes reports the node as ready without these
+ * volumes, and pods would write to the system disk instead. Longhorn's DaemonSet ignores the cordon, but Longhorn puts
+ * no replica on such a node.
  */
 
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
@@ -52,10 +53,7 @@ export class VolumeCordon extends Operation<Pick<OperationOptions, "cluster" | "
   }
 }
 
-/**
- * Returns whether a node is cordoned for its volumes; also true if that is unknown.
- * @param kubeconfig path of the file
- */
+/** Returns whether any node is cordoned for its volumes; also true if that is unknown. */
 export async function hasVolumeCordon(kubeconfig: KubeconfigPath): Promise<boolean> {
   const nodes = await observe(() => LiveCluster.atFile(kubeconfig, quick).kubernetes.nodes());
   return !nodes.isKnown || nodes.value.some(({ awaitsVolumes }) => awaitsVolumes);

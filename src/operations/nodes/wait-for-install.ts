@@ -13,7 +13,7 @@ import type { VolumeCordon } from "./volume-cordon.ts";
 
 interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cluster"> {
   created: Created;
-  /** Runs before a node that an earlier run has configured is awaited, and can reject that. */
+  /** Called before the wait for nodes that an earlier run has configured. It throws to refuse that wait. */
   beforeRepair: (nodes: readonly string[]) => Promise<void>;
   /** @default no node is cordoned */
   volumeCordon?: Pick<VolumeCordon, "check">;
@@ -23,17 +23,18 @@ export class Arrival extends Operation<ArrivalOptions> {
   /** Whether {@link beforeBootstrap} has seen that no control plane has data, so that no node has a workload. */
   private isEmpty = false;
 
-  /** @throws Error if a control plane is not ready for the bootstrap in time */
+  /** Waits until Talos is installed on all control plane nodes. @throws Error if one is not ready in time */
   async beforeBootstrap(): Promise<void> {
     const { cluster, created } = this.options;
     const tools = await this.live.connect();
     const installations = new Installations(this.options, tools);
-    // Until there is a cluster, a worker with a configuration has no certificate for its API, and cannot be followed.
+    // Watch the installation of workers that an earlier run has configured. Newly configured workers are left out:
+    // before the bootstrap, their Talos API has no certificate.
     const workers = cluster.nodes.filter(({ name, role }) => role === "worker" && !created.configurations.has(name));
     // Skip workers with a `maintenanceAddress`. Pulumi can be about to send a changed configuration to that address,
     // which the machine would leave if it were configured here.
     const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
-    // This only saves time: `afterBootstrap` follows these workers again, and reports their failures.
+    // This only saves time: `afterBootstrap` watches these workers again, and reports their failures.
     await Promise.all(staying.map((node) => bestEffort(installations.follow({ node }))));
     const controlPlanes = controlPlanesOf(cluster.nodes);
     await Promise.all(controlPlanes.map((node) => this.options.firstBoots?.requireIfCreated(node)));
@@ -80,8 +81,8 @@ export class Arrival extends Operation<ArrivalOptions> {
     const earlier = absent.filter(({ name }) => !created.configurations.has(name));
     const found = await Promise.all(earlier.map((node) => findMachine(node, tools)));
     const stageOf = (node: GateNode) => found[earlier.indexOf(node)]?.status.stage;
-    // In an existing cluster, only wait for machines that are on their way. A silent machine can be off, and a
-    // running machine has left the cluster.
+    // In an existing cluster, only wait for machines that are still installing or booting. A silent machine may be off,
+    // and one that runs but is missing in Kubernetes has left the cluster.
     const unfinished = earlier.filter((node) => cluster.isNew || (stageOf(node) ?? "running") !== "running");
     for (const { name, address } of earlier.filter((node) => !unfinished.includes(node) && !stageOf(node))) {
       log(`${name} has not joined cluster ${cluster.name}, and does not answer at ${address}: check its console`);

@@ -44,8 +44,8 @@ export function versionsIn(configuration: string): ConfiguredVersions {
 }
 
 /**
- * Returns a configuration for a node that joins a cluster before its upgrade: with the cluster's Kubernetes version, if
- * the new Talos version supports it.
+ * Sets the Kubernetes images in a configuration to the version that the cluster runs, for a node that joins before an
+ * upgrade. Changes nothing if the Talos version `talos` doesn't support that version.
  * Source: kubernetes.io/releases/version-skew-policy: a kubelet must not be newer than the API server.
  * @param kubernetes version of the cluster's kubelets, which are upgraded after all API servers
  */
@@ -84,7 +84,10 @@ export function runsInstaller(running: RunningVersions, talos: string, installer
   return runsSystem(running, talos, { ...running, installer, schematic: schematicIn(installer) });
 }
 
-/** Digests only count if both references have one, and if the name does not contain a schematic, which identifies the content. */
+/**
+ * Returns whether two installer references mean the same image. Different digests only matter if both references have
+ * one, and if the name has no schematic ID or hash, which already identifies the content.
+ */
 export function isSameInstaller(a: string, b: string): boolean {
   if (tagOf(a) !== tagOf(b)) return false;
   return a === b || [a, b].includes(tagOf(a)) || /\/[0-9a-f]{64}:|\/installer:v[^/]+-[0-9a-f]{12}\b/.test(tagOf(a));

@@ -1,8 +1,8 @@
 /**
- * Probes whether a node reaches its DNS servers, its NTP servers and its registry. Its status does not show that:
- * after one successful time sync, it counts as synchronized, and any default route counts as connectivity.
- * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_time.go (`TimeCheck`), controllers/time/sync.go and
- * internal/pkg/dns.
+ * Probes whether a node can reach its DNS servers, NTP servers and registry. Talos' status doesn't show that: after one
+ * successful time sync, the clock counts as synchronized, and any default route counts as connectivity.
+ * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_time.go (`TimeCheck`), controllers/time/sync.go
+ * and internal/pkg/dns.
  */
 import { randomBytes } from "node:crypto";
 import { errorBehind, observe } from "../../model/observation.ts";

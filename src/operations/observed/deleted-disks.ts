@@ -29,8 +29,8 @@ export interface DeletedVm extends VmAddress {
 }
 
 /**
- * Why a VM is deleted. A `removal` of one node is also refused for that node's own detached disks, while a `deletion`
- * only warns about them.
+ * Why a VM is deleted. The check of a node's `removal` refuses it if one of the node's own disks is detached but still
+ * exists. The check of any other `deletion` only warns about such a disk.
  */
 export type Cause = "removal" | "deletion";
 
@@ -43,6 +43,7 @@ function keyNote({ diskEncryption, config }: DeletedVm): string {
   return reassignedDiskNote(diskEncryption, uuidIn(config.smbios1));
 }
 
+/** Reports the hand-attached and the unused disks that would be deleted with a VM, as refusals or warnings. */
 export function disksDeletedWith(vm: DeletedVm, sizes: VolumeSizes, deployed: Deployed, cause: Cause): Finding[] {
   const { name, vmId, config } = vm;
   const known = ownDisksOf(deployed, name);

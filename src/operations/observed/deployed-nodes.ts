@@ -1,4 +1,4 @@
-/** Queries the nodes in the state of a stack, before the program registers resources. */
+/** Connects to a cluster with the addresses and credentials in its Pulumi state, to identify and check its nodes. */
 import { compareVersions } from "../../config/compatibility.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import type { Deployed, NodePlan, Versions } from "../../model/facts.ts";
@@ -17,7 +17,7 @@ const bootSeconds = 120;
 
 const healthSeconds = 15;
 
-/** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
+/** Returns the cluster in a state, with its configured nodes. A node of unknown role counts as a control plane. */
 export function clusterInState(deployed: MaybeObserved, name = ""): RunningCluster {
   const { release, talosconfig } = deployed;
   const configured = storedNodes(deployed).flatMap(({ name: node, address, role = "controlplane", isOffline }) =>
@@ -34,9 +34,10 @@ export function clusterInState(deployed: MaybeObserved, name = ""): RunningClust
 }
 
 /**
- * Finds VMs that do not belong to this cluster. Its own VMs have no configuration, because an `up` was interrupted, or
- * accept the credentials in the state. A preview, which can have no access to them, asks once and only judges those
- * that answer.
+ * Asks each node's VM for its Talos stage, to find the `foreign` VMs, which don't belong to this cluster. A VM is ours
+ * if it is in maintenance mode, as after an interrupted `up`. It is also ours if it accepts the credentials in the
+ * state. `up` waits for each VM to prove that. A preview might not have network access to the nodes, so it asks once,
+ * and only counts a TLS error as foreign.
  * @param start starts the VMs that are off; undefined in a preview
  * @returns null in a preview without talosctl
  */
@@ -66,7 +67,7 @@ async function classify(nodes: NodePlan[], talosctl: Talosctl, isPreview: boolea
 
 /**
  * Returns why a cluster is not healthy; undefined if all its nodes are ready.
- * @param atLeast versions that its nodes must run; they can have been rolled back by hand
+ * @param atLeast minimum versions, which detect a node that was rolled back by hand
  */
 export async function healthProblem(
   name: string,

@@ -1,4 +1,4 @@
-/** Compares what a stack file wants with what the state has stored. Only `up` ends these differences. Pure functions. */
+/** Describes the differences between a stack file and its state, which the next `up` applies. Pure functions. */
 import type { NodePlan } from "../../model/facts.ts";
 import type { StoredNode } from "./stored-state.ts";
 

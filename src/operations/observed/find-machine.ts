@@ -1,6 +1,6 @@
 /**
  * Finds the machine of a node. A bare-metal machine can be at its `maintenanceAddress`, the address that DHCP gives it.
- * That happens if it has no configuration, or one that selects none of its network ports.
+ * That happens if the machine has no configuration, or if its configuration matches none of its NICs.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network/operator_config.go.
  */
 
@@ -38,14 +38,15 @@ export async function findMachine(node: Sought, tools: Asking): Promise<Machine 
 }
 
 /**
- * Identifies the machine at `maintenanceAddress`, which DHCP can have given to any other one. An empty machine needs a
- * MAC address of the node. A configured one has accepted the cluster's credentials, and needs the node's name.
+ * Returns whether the machine at `maintenanceAddress` is the node's, because DHCP can give that address to any machine.
+ * An unconfigured machine must have one of the node's MAC addresses. A configured one must report the node's name.
  */
 async function isMachineOf(node: Sought, { at, status }: Machine, tools: Asking): Promise<boolean> {
   const { talosctl } = tools;
   if (status.stage === "maintenance")
     return Boolean(node.macAddresses?.length) && hasMacOf(node, await talosctl.links(at));
-  // Don't count a node that also has its own address, on a second NIC. It has then only missed the first request.
+  // Don't count a node that also has its own address, on a second NIC. Such a node hasn't moved, and has only failed to
+  // answer the request to its own address.
   return !(await otherNodeProblem(at, tools)) && !(await talosctl.addresses(at)).includes(node.address);
 }
 
@@ -57,7 +58,10 @@ export async function displacedTo(node: Sought, tools: Asking): Promise<string |
   return found?.at.address === maintenanceAddress ? maintenanceAddress : undefined;
 }
 
-/** Returns whether a node without a finished installation must get its configuration at its own address. */
+/**
+ * Returns whether a bare-metal node has moved from `maintenanceAddress` to its own address during an unfinished
+ * installation, so that Pulumi must send its configuration there.
+ */
 export async function hasLeftMaintenance(
   node: NodeAddress & Pick<GateNode, "role"> & { maintenanceAddress: string; isRecorded: boolean },
   { talosctl }: Asking,
@@ -130,7 +134,7 @@ async function anyWaiting(
   return found?.status.stage === "maintenance" ? found : undefined;
 }
 
-/** Returns why the empty machine at an address of a bare-metal node must not be installed; undefined if there is none. */
+/** Returns why Talos must not be installed on the unconfigured machine at a bare-metal node's address, if any. */
 export async function unknownMachineProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
   if (!node.macAddresses) return undefined;
   const own = await machineAt(node, tools);
@@ -179,7 +183,7 @@ export async function secondMachineProblem(node: GateNode, tools: Asking): Promi
 
 /**
  * Returns why a node of an unfinished cluster cannot get the configuration that Pulumi's Talos provider sends to its
- * `maintenanceAddress`. Returns undefined if its installation has failed, so that it waits there again.
+ * `maintenanceAddress`. Returns undefined if the machine is back at that address, as after a failed installation.
  */
 export async function movedProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
   const found = await findMachine(node, tools);

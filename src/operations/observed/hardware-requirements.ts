@@ -35,8 +35,8 @@ export interface Inspection {
 /**
  * Checks the bond, the firmware and the install disk of a machine before it gets its configuration.
  * @param at where the machine waits
- * @param configuration the machine configuration that it will get. It names the install disk of a VM, or of a node in
- * `kept.nodes`. @default a node in `kept.nodes` is refused if it needs an installation
+ * @param configuration the node's next machine configuration, which has the install disk of a VM or of a node in the
+ * setting `kept.nodes`. @default a node in `kept.nodes` is refused if it needs an installation
  * @throws Error if the machine does not answer, or has not read its disk
  */
 export async function inspectMachine(

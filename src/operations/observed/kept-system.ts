@@ -54,7 +54,7 @@ interface Seen {
   disk?: "kept" | "written";
 }
 
-/** Returns why a new node needs the planned system; undefined if it has that one. */
+/** Returns how a new node's Talos differs, or may differ, from the planned system; undefined if it is the same. */
 export async function keptDifference(
   { role, system, macAddresses }: GateNode,
   { talos, image, at, disk }: Seen,
@@ -80,7 +80,7 @@ export async function keptDifference(
   return source === "unknown" && disk === "kept" && canReboot ? "may have another system on its disk" : undefined;
 }
 
-/** Returns why a node cannot start with the Talos version on its disk, and then get the planned one. */
+/** Returns why a node can't first boot the Talos version on its disk (`kept`), and be upgraded afterwards. */
 export function keptTalosObstacle(
   kept: string,
   role: GateNode["role"],

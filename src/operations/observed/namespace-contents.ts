@@ -7,7 +7,7 @@ import { type Kubectl, listObjects } from "../clients/kubectl.ts";
 import { LiveCluster } from "../clients/live-cluster.ts";
 import { type LiveObject, readInventory } from "./owner-inventory.ts";
 
-/** Types that only describe other objects. */
+/** Resource types that are left out, because they only describe other objects. */
 const derivedTypes = `endpoints endpointslices.discovery.k8s.io events events.events.k8s.io
   leases.coordination.k8s.io`.split(/\s+/);
 
@@ -20,7 +20,7 @@ export interface NamespaceContents {
   deliverers: LiveObject[];
 }
 
-/** @throws Error if a request fails */
+/** Reads a namespace and all objects in it. @throws Error if a request fails */
 export function readNamespace(kubeconfig: KubeconfigText, namespace: string): Promise<NamespaceContents> {
   const purpose = `cannot check what the namespace ${namespace} contains`;
   return explained(purpose, namespaceContents(LiveCluster.at(kubeconfig).kubectl, namespace));

@@ -66,7 +66,7 @@ const volumeWait = /TPM is not locked yet.*"waiting_for": \[(.*)\]/;
 const ntsError = /^NTS session (refresh )?for /;
 const installerError = /(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/;
 
-/** Returns why a node is not ready, without the consequences; empty if Talos knows no reason. Never throws. */
+/** Returns the root causes of why a node is not ready; empty if Talos knows no reason. Never throws. */
 export async function diagnoseNode(
   node: NodeAddress,
   talosctl: Talosctl,
@@ -134,6 +134,7 @@ async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCaus
   return [];
 }
 
+/** Derives the causes from a node's status and kernel log. @param command the `talosctl` to show in hints */
 export function causesIn(
   node: NodeAddress,
   { status, log, hasTime }: NodeReport,

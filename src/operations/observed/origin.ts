@@ -15,7 +15,7 @@ import { type LiveObject, managersOf } from "./owner-inventory.ts";
 interface Origin {
   /** `user` includes other Pulumi programs. Only the state can tell their objects from those that the stack applies. */
   kind: "orrery" | "controller" | "helm" | "argocd" | "flux" | "sveltos" | "user";
-  /** True if a controller maintains it for another object. Other objects of controllers can outlive them. */
+  /** True if a controller maintains it on behalf of another object, as with an owner reference. */
   isDerived: boolean;
   /** The Helm release that has applied the object, or whose release Secret the object is. */
   release?: Release;
@@ -59,7 +59,7 @@ const userTools =
   helm-controller kustomize-controller ${argoManagers.join(" ")} Terraform HashiCorp OpenAPI-Generator
   Mozilla node-fetch dashboard kapp tanka velero velero-server`.split(/\s+/);
 
-/** The folders that `render` writes for Argo CD. Orrery's Applications for them have the same names. */
+/** The folders that `orrery render` writes for Argo CD. Orrery's Applications for them have the same names. */
 const renderedFolders = ["platform", "downstream"];
 
 /** The first Argo CD sync wave that Orrery gives the objects of downstream clusters. */
@@ -67,7 +67,7 @@ const downstreamWave = 999;
 
 /**
  * Returns the tools that manage an object.
- * @param deliverers the cluster's Applications, which show whether one applies the files that `render` writes.
+ * @param deliverers the cluster's Argo CD Applications, to find those that apply the files from `orrery render`.
  * @default such Applications are recognized by their names
  */
 export function originOf(object: Marked, deliverers: readonly LiveObject[] = []): Origin {
@@ -159,7 +159,7 @@ function applicationOf(object: Marked): string | undefined {
   const id = annotations[trackingAnnotation];
   if (id !== undefined) {
     const [, application = "", ...target] = /^([^:]+):(.*)\/(.*):(.*)\/(.*)$/.exec(id) ?? [];
-    // Argo CD ignores an ID that was copied from another object. A cluster-wide object's ID has any namespace.
+    // Argo CD ignores an ID that was copied from another object. For a cluster-scoped object, any namespace matches.
     const own = [groupOf(apiVersion), kind, metadata.namespace ?? target[2], metadata.name];
     return own.join() === target.join() ? instanceName(application) : undefined;
   }

@@ -48,6 +48,7 @@ interface OwnershipSources {
 const answerSeconds = 4;
 const parallelNodes = 8;
 
+/** Judges each claim by its VM's configuration, and then again with the UUIDs of the nodes that leave a doubt. */
 export async function observeOwnership<Claim extends VmClaim>(
   claims: readonly Claim[],
   { api, inventory, cluster, writesRecords }: OwnershipSources,

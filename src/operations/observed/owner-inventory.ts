@@ -38,7 +38,7 @@ export interface LiveRelease extends ChartPlace {
   isDeployed: boolean;
   /** Field managers of the Secrets in which Helm stores its revisions. */
   managers: string[];
-  /** Whether its chart has the folder `crds`, whose objects Helm does not mark. @default false */
+  /** Whether its chart has the folder `crds`, whose objects get no ownership annotations from Helm. @default false */
   hasDefinitions?: boolean;
 }
 
@@ -75,7 +75,7 @@ const atOnce = 8;
 
 export type InventoryReader = (request: InventoryRequest) => Promise<Inventory>;
 
-/** Reads with a kubeconfig that a control plane issues. */
+/** Returns {@link readInventory} for a cluster, with a kubeconfig from one of its control plane nodes. */
 export function inventoryOf(cluster: RunningCluster, timeoutSeconds: number): InventoryReader {
   return (request) => readInventory(new LiveCluster(cluster, { seconds: timeoutSeconds }).kubectl, request);
 }

@@ -64,10 +64,10 @@ export function dependsOnNodes({ release, upgradingTo }: Deployed, next: Version
 }
 
 /**
- * Returns the deployed cluster with its versions replaced by those running versions that are farthest from `next`, so
- * that the caller can check that no node is downgraded or skips a version. Returns the same object if the state is
- * right, or if no node answers.
- * The upgrade itself waits for all nodes, and checks each one again.
+ * Returns `deployed` with the versions that the nodes really run, so that the caller can check that no node is
+ * downgraded or skips a minor version. If the nodes differ, it takes the oldest version, or the newest if `next` would
+ * downgrade that one. Returns the same object if the state is right, or if no node answers. Silent nodes are no risk,
+ * because the upgrade itself waits for all nodes and checks them again.
  */
 export async function withRunningVersions<T extends Deployed>(
   deployed: T,

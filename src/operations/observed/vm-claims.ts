@@ -102,8 +102,9 @@ export function claimOf(
 }
 
 /**
- * Returns the tags that mark this cluster's VM templates. The downstream machines name the tag, unless Git manages
- * them. The tag contains the cluster's ID if an older cluster has templates too.
+ * Returns the Proxmox VE tags that mark this cluster's VM templates. They come from the downstream clusters in the
+ * state. If those have none, as when Git manages them, both possible tags count: the plain one and the one with the
+ * cluster's ID.
  */
 function ownerTagsOf(deployed: Deployed | undefined): string[] {
   const used = [...(deployed?.downstream?.values() ?? [])].flatMap(({ templateTag }) => templateTag ?? []);

@@ -75,7 +75,7 @@ export class VmDeletions {
     const guest = ownership.kind === "own" ? ownership.guest : undefined;
     const deletesUnreferenced = stored !== undefined && stored.deleteUnreferencedDisksOnDestroy !== false;
     const host = guest?.host ?? claim.host;
-    // Check a missing VM too: the provider deletes an empty VM in its place, which can take volumes with that ID along.
+    // Check a missing VM too: its deletion can still delete the volumes that have its ID.
     const isMissing = ownership.kind === "lost" && !ownership.other;
     if (host === undefined || !(guest || (isMissing && deletesUnreferenced))) return [];
     if (guest && stored && !isRefreshed && (stored.nodeName ?? host) !== host) {
@@ -115,7 +115,8 @@ export class VmDeletions {
     const neighbors = seen.guests.filter(
       (guest) => guest.vmId !== vm.vmId && isSameVm(guest, { ...vm, vmId: guest.vmId }),
     );
-    // The same name on a local storage of another host is another volume. The token does not see all storages.
+    // A volume on a local storage only matters to guests on the same host. A storage that the API token can't see
+    // counts as shared.
     const reaches = (guest: ConfiguredGuest, volume: string): boolean =>
       guest.host === vm.host || !storages.some(({ storage, shared }) => storage === storageOf(volume) && !shared);
     const lent = neighbors.flatMap((guest) => lentVolumes(vm, guest).filter(({ volume }) => reaches(guest, volume)));
@@ -138,7 +139,9 @@ export class VmDeletions {
     ];
   }
 
-  /** Only lists the storages that a decision needs. An unused disk on one that the token cannot see stays unproven. */
+  /**
+   * Returns the sizes of the volumes with the VM's ID, from the storages on which its deletion can delete extra ones.
+   */
   private async volumesOf(vm: DeletedVm, storages: readonly Storage[]): Promise<VolumeSizes> {
     const { vmId, host, config, deletesUnreferenced } = vm;
     const unused = unusedVolumes(config).map(({ volume }) => storageOf(volume));
@@ -167,8 +170,8 @@ export class VmDeletions {
 }
 
 /**
- * A guest can be deleted or migrated between the list and its configuration, so a failed read is retried once. The
- * retry only reads the missing configurations, because a destroy keeps deleting other guests.
+ * Reads all guests with their configurations. A guest can be deleted or migrated in between, so a failed read is
+ * retried once. The retry only reads the missing configurations, because a destroy keeps deleting other guests.
  */
 async function readGuests(api: Client, earlier?: readonly ConfiguredGuest[]): Promise<Guests> {
   const inventory = await readInventory(api);

@@ -20,9 +20,7 @@ export function observeConfig(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Pro
   return observe(() => api.call<VmConfig>("GET", `${pathOf(vm)}/config`));
 }
 
-/**
- * Returns the attached disks that are neither ours nor planned. @param own the disks that Pulumi's state notes as ours
- */
+/** Returns the attached disks that are neither ours nor planned. @param own our disks, according to the state */
 export function foreignDisks(config: VmConfig, own: readonly RecordedDisk[], wanted?: VmValues): AttachedDisk[] {
   return attachedDisks(config).filter(
     (disk) => !isOwnDisk(disk, own) && !disksOf(wanted).some((each) => describes(each, disk)),
@@ -36,7 +34,7 @@ function describes({ interface: name, datastoreId, size, pathInDatastore }: VmDi
     : datastoreId === disk.storage && size === disk.sizeGiB;
 }
 
-/** Returns the additional NICs that are not wanted. The state cannot tell: the provider reads all cards into it. */
+/** Returns the NICs that were added by hand. The state can't tell, because the provider reads all NICs into it. */
 export function foreignCards(config: VmConfig, wanted?: VmValues): { name: string; bridge?: string }[] {
   const cards = (wanted?.networkDevices ?? []) as { bridge?: string }[];
   const names = Object.keys(config).filter((name) => /^net[1-9]\d*$/.test(name));

@@ -38,8 +38,8 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
   private done?: Promise<void>;
 
   /**
-   * Changes the nodes once in a run. Does nothing while Kubernetes is down, because the run can be its repair.
-   * @param beforeChange is called if this run changes or has changed a node, and can reject that. @default nothing
+   * Isolates the offline nodes, once per run. Does nothing while Kubernetes is down, because the run may be the fix.
+   * @param beforeChange is called if there are nodes to change, and throws to refuse that. @default nothing
    */
   async run(beforeChange?: () => Promise<void>): Promise<void> {
     const { cluster } = this.options;
@@ -82,8 +82,8 @@ export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log"
 }
 
 /**
- * Deletes a node's DaemonSet pods and mirror pods, and returns their owners. Other pods stay, because they may still be
- * using their volumes.
+ * Deletes a node's DaemonSet pods and mirror pods, and returns the names of their owners. Other pods stay, because they
+ * may still be using their volumes.
  */
 async function deleteBoundPods(node: string, kubectl: Kubectl): Promise<string[]> {
   const pods = await listObjects<PodObject>(

@@ -1,7 +1,7 @@
 /**
  * Uncordons nodes that the stack file no longer marks as `offline`. Before that, the rollout upgrades and configures
- * them like all others, and leaves the cordon in place. Their offline mark in Kubernetes is removed last, so the next
- * run continues after an interruption.
+ * them like all others, and leaves the cordon in place. The annotation `orrery/offline` is removed from the Kubernetes
+ * node last, so the next run continues after an interruption.
  */
 import { RunError } from "@pulumi/pulumi";
 import { messageOf } from "../../model/message.ts";
@@ -25,7 +25,7 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
     return seen.filter(({ name, beforeOffline }) => beforeOffline && nodes.some((node) => node.name === name));
   }
 
-  /** @throws RunError if the node is behind its cluster, or does not become healthy */
+  /** Waits until a node is healthy, and ends its offline state. @throws RunError if it is outdated or unhealthy */
   async run(seen: KubernetesNode): Promise<void> {
     const { cluster, lock, healthTimeoutSeconds, progress } = this.options;
     const node = nodeOf(cluster, seen.name);
@@ -33,7 +33,7 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
       await lock.hold();
       const tools = await this.live.connect();
       await this.complete(node, tools);
-      // Fail at once if no control plane node issues it, instead of waiting for the node.
+      // Fail immediately if no control plane node issues a kubeconfig, instead of waiting for this node.
       await tools.kubeconfig();
       const health = () => nodeReasons(node, tools.talosctl, tools.kubernetes);
       await requireWithin(healthTimeoutSeconds, waitingFor(node, tools.talosctl, progress, health));
@@ -46,7 +46,7 @@ export class Readmission extends Operation<OperationOptions & { systems?: Planne
   }
 
   /**
-   * Checks a returning node's system, and applies its configuration if it differs. A repair can bring back an older
+   * Checks a returning node's system, and applies its configuration if it differs. A repaired machine may have an older
    * disk than the state describes, and `up --target` can skip the node.
    */
   private async complete(node: GateNode, tools: Tools): Promise<void> {

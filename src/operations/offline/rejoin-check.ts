@@ -1,4 +1,4 @@
-/** Asks a node that was offline whether `up` can bring it to the state of its cluster. */
+/** Checks that a node that returns from `offline` has the cluster's CAs, and is at most one upgrade behind. */
 
 import type { Versions } from "../../model/facts.ts";
 import { observe } from "../../model/observation.ts";
@@ -17,8 +17,8 @@ export type ReturnObstacle =
   { kind: "silent" } | { kind: "authority"; api: Api } | { kind: "versions"; running: Versions };
 
 /**
- * Returns why an offline node cannot rejoin its cluster. An empty machine has no obstacle, because `Rejoin` installs
- * it. `Rejoin` also finds a control plane with data from before a restore of etcd.
+ * Returns why an offline node cannot rejoin its cluster. Two cases pass, because `nodes/rejoin.ts` handles them later:
+ * an unconfigured machine, and a control plane node with data from before an etcd restore.
  * @param timeoutSeconds time for the machine to boot
  */
 export async function returnObstacle(

@@ -36,7 +36,7 @@ export interface Remaining {
   /** A custom add-on can have its own kinds. */
   kind: KnownKind | (string & {});
   reason: string;
-  /** What the user must do for the setting to take effect. */
+  /** The user's next step, which puts the setting into effect. */
   next: string;
   /** Add-on whose check has found it. @default none */
   addon?: string;

@@ -1,7 +1,7 @@
 /**
  * Compares the machine configuration that a node runs with the one in Pulumi's state. Pulumi's Talos provider never
- * reads it back, so no `up` notices a VM that was rolled back to a snapshot. The difference can be deliberate, so it is
- * only reported.
+ * reads a node's configuration back, so no `up` notices a VM that was rolled back to a snapshot. The difference can be
+ * deliberate, so it is only reported.
  */
 import { orrery } from "../../config/command-name.ts";
 import type { Deployed } from "../../model/facts.ts";

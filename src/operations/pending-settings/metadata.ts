@@ -58,8 +58,8 @@ function findingsByHand(stack: string, object: NodeObject, main: unknown, more: 
     const next = byHand(kind.slice(0, -1), added[kind].map(shellWord));
     return text ? { node, kind, reason: `the node lacks ${text}`, next } : [];
   });
-  // Only report the taints: Kubernetes rejects a worker's whole update if it changes taints, so they are also the cause
-  // of the missing labels.
+  // Only report the taints. A worker may not change its own taints, so Kubernetes rejects Talos' whole update of the
+  // node, including the labels.
   if (added.taints.some((taint) => !more.taints.includes(taint)) && settingAt(main, "machine.type") === "worker")
     return found.slice(0, 1);
   if (awaitsTalos(object, labels, added)) return [];

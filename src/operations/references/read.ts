@@ -67,7 +67,7 @@ export async function readTypes(kubectl: Kubectl, types: readonly string[]): Pro
   const read = async (type: string): Promise<[string, LiveObject[]]> => {
     const objects = await listObjects<LiveObject>(kubectl, type, "--all-namespaces", "--show-managed-fields").catch(
       (error: unknown) => {
-        // A missing type has no objects. But kubectl reports the same error if API discovery fails, so it is thrown for
+        // A missing type has no objects. But kubectl reports the same error if API discovery fails, so rethrow it for
         // namespaces, which every cluster has.
         if (type === "namespaces" || !failedWith(error, "missing-type")) throw error;
         return [];

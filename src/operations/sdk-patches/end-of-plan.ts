@@ -1,8 +1,8 @@
 /**
- * Runs callbacks before and after Pulumi's engine plans its deletions.
- * The engine plans deletions after the program has returned, and no hook follows the last one. The SDK meanwhile waits
- * in one call, after whose answer the engine still accepts messages until the program ends. Pulumi has no public
- * callback for the end of a program or of its plan, so this file wraps that call.
+ * Runs callbacks before and after Pulumi's engine plans its deletions. The engine plans deletions after the program has
+ * returned, and no hook follows the last one. The SDK meanwhile waits in the call `signalAndWaitForShutdown`, after
+ * which the engine still accepts log messages. Pulumi has no public callback for the end of a program or of its plan,
+ * so this file wraps that call.
  * Delete this file when a program can register callbacks for both.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`SignalAndWaitForShutdown`,
  * `Cancel`).
@@ -18,8 +18,8 @@ interface Monitor {
 }
 
 /**
- * Calls `before` when the whole program has succeeded, and `after` when the engine has planned the deletions too.
- * Neither must throw.
+ * Calls `before` when the whole program has succeeded, and `after` when the engine has planned the deletions too. The
+ * two callbacks must not throw.
  */
 export function aroundDeletions(before: () => Promise<void>, after: () => Promise<void>): void {
   const monitor = pulumi.runtime.getMonitor() as Partial<Monitor> | undefined;
@@ -31,9 +31,9 @@ export function aroundDeletions(before: () => Promise<void>, after: () => Promis
 }
 
 /**
- * Keeps the engine from deleting anything if an inline update gets an error from now on. The SDK only fails such a
- * program after the deletions, which include each resource whose registration has failed. A preview deletes nothing,
- * and logs its refusals as errors.
+ * Keeps the engine from deleting anything if an inline program (one that the Automation API runs) has a later error.
+ * The SDK only fails such a program after the deletions, which include each resource whose registration has failed. A
+ * preview deletes nothing, and logs its refusals as errors.
  */
 export function deleteNothingAfterErrors(): void {
   const store = inlineRun();

@@ -33,7 +33,8 @@ export function ownTransform(transform: pulumi.ResourceTransform): pulumi.Resour
 
 /**
  * Returns whether the program has registered one of Pulumi's own `transforms`. The engine applies them, so the program
- * does not know the final inputs of its resources. The SDK only keeps a wrapper of each, among the hooks.
+ * does not know the final inputs of its resources. The SDK stores a wrapper for each among its callbacks, which is
+ * recognized here by the text of its error message.
  */
 export function hasEngineTransforms(): boolean {
   const callbacks = currentRun().callbacks?._callbacks?.values() ?? [];

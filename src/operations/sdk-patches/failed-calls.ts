@@ -27,9 +27,10 @@ function causeOf(reason: unknown): string {
 }
 
 /**
- * Must be called before an inline program throws. The engine reports its error, and the SDK would also log it, because it
- * rejects two private promises of the stack's outputs.
- * @param others promises that the error rejects too
+ * Keeps an error from being printed twice. Call it before an inline program (one that the Automation API runs) throws.
+ * The engine reports the error, and the SDK would log it again, because two private promises of the stack's outputs
+ * reject.
+ * @param others further promises that reject with the error
  */
 export function reportOnce(...others: Promise<unknown>[]): void {
   const stack = runtime.getStackResource() as { outputs?: Partial<Record<"isKnown" | "isSecret", Promise<unknown>>> };

@@ -13,11 +13,11 @@ import { inlineRun, type RunStore } from "./run-store.ts";
 type Settings = NonNullable<RunStore["settings"]>;
 
 interface Hold {
-  /** Ends the hold. The SDK still waits for the other open calls. */
+  /** Allows the program to end. The SDK still waits for its other open calls to the engine. */
   release(): void;
-  /** Returns whether the engine would report the reason of {@link fail}. */
+  /** Returns whether {@link fail} would still be reported, which is false once the program has thrown. */
   canFail(): boolean;
-  /** Returns whether the SDK still waits for the outputs of the program, which only their rejection can end. */
+  /** Returns whether the program's outputs are still pending. {@link fail} can't interrupt the SDK's wait for them. */
   awaitsOutputs(): boolean;
   /** Fails the program, even if it has already returned, or waits for calls that never end. The first reason counts. */
   fail(reason: unknown): void;

@@ -1,8 +1,9 @@
 /**
  * Fails a preview after the engine has planned all steps. A program that throws would hide the deletions, because the
- * engine only plans them for a program that succeeds. But it waits for the program's end, and also fails for a late error.
- * Pulumi has no public way to fail a preview that still shows its deletions.
- * Delete this file when it has one, for example if a logged error fails every program only after the plan.
+ * engine only plans them for a program that succeeds. However, the engine then waits for the program to end, and an
+ * error at that point still fails the run. Pulumi has no public way to fail a preview that still shows its deletions.
+ * Delete this file when Pulumi offers such a way, for example if a logged error fails every program only after the
+ * plan.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`resmon.Cancel`);
  * sdk/nodejs/automation/server.ts (`hasErrors`); sdk/nodejs/cmd/run/index.ts (`beforeExitHandler`).
  */

@@ -1,6 +1,7 @@
 /**
- * Pulumi has no public error for a program that has lost its engine, so the patches report this one.
- * Delete this file together with whole-program.ts and language-server.ts.
+ * Defines and recognizes the error for a broken connection between a program and Pulumi's engine. Pulumi has no public
+ * error for that.
+ * Delete this file when the SDK itself fails such a program, together with whole-program.ts and language-server.ts.
  */
 import { failureMessage } from "../../model/reports.ts";
 
@@ -16,7 +17,7 @@ export function hasConnectionCode(reason: unknown): boolean {
   return code === 14 || code === 1;
 }
 
-/** Returns whether such an error comes from gRPC. A command that exits with 1 has the same code. */
+/** Returns whether an error is really a lost gRPC connection, and not a command whose exit code is also 1. */
 export function isOfConnection(reason: unknown): boolean {
   return hasConnectionCode(reason) && "metadata" in (reason as object);
 }

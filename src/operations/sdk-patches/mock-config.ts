@@ -1,7 +1,7 @@
 /**
- * Gives mocks a configuration that depends on their stack. A test names the stack in `setMocks`, which doesn't tell the
- * mocks, and the program can read its configuration before it calls Orrery. So this file computes two private values of the
- * SDK when they are read. Delete this file when mocks can supply a configuration.
+ * Gives a test with Pulumi's mocks the configuration of its stack. `setMocks` doesn't pass the stack's name to the
+ * mocks, and a program can read its configuration before it calls Orrery. So this file replaces the SDK's private
+ * `PULUMI_CONFIG` and `PULUMI_CONFIG_SECRET_KEYS` with getters. Delete this file when mocks can supply a configuration.
  * Source: github.com/pulumi/pulumi, v3.280.0: sdk/nodejs/runtime/config.ts.
  */
 import * as pulumi from "@pulumi/pulumi";

@@ -53,8 +53,8 @@ interface RegistrationGuard {
 
 /**
  * Passes each resource registration to a guard before the engine gets it. Only the first refusal is reported, and it
- * ends the program. A refused resource gets no answer unless the program can't end without one, because the SDK prints
- * the error again for outputs that are rejected.
+ * ends the program. A refused registration normally stays pending, because failing it would reject its outputs and make
+ * the SDK print the error again. It only fails if the program couldn't end otherwise.
  */
 export function guardRegistrations(guard: RegistrationGuard): void {
   const stack = { project: pulumi.getProject(), stack: pulumi.getStack() };

@@ -1,7 +1,7 @@
 /**
- * Reads a state through a function that is built into the engine, but that no SDK offers. It belongs to the Pulumi CLI,
- * so only a call shows whether it still exists.
- * The public `StackReference` only returns the outputs of a stack, and the guards need its resources.
+ * Reads the resources in a stack's state, which the guards need. The public `StackReference` only returns outputs, so
+ * this file invokes a built-in function of Pulumi's engine that no SDK exposes. The function is part of the Pulumi CLI,
+ * so only calling it shows whether it still exists.
  * Delete this file when the SDK lets a program read the resources in its state.
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/builtins.go, `readStackResourceOutputs`.
  */

@@ -40,7 +40,7 @@ function watchRequests(): void {
   };
 }
 
-/** Adds `options` to the arguments of a hook. The SDK must call the result itself. */
+/** Adds `options` to the arguments of a hook. Register the returned function directly, without another wrapper. */
 export function withStepOptions(hook: pulumi.ResourceHookFunction): pulumi.ResourceHookFunction {
   watchRequests();
   return (args) => {

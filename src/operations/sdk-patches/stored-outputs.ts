@@ -1,6 +1,6 @@
 /**
- * Waits until the engine has got the outputs of a component. It answers after it has written the checkpoint, but
- * `registerOutputs` does not return that answer, so this file wraps the call.
+ * Waits until Pulumi's engine has saved a component's outputs in the state. The engine answers the SDK's call after it
+ * has written the checkpoint, but `registerOutputs` doesn't return that answer, so this file wraps the call.
  * Delete this file when `registerOutputs` returns a promise.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_executor.go (`executeRegisterResourceOutputs`).
  */

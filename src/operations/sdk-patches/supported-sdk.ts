@@ -1,8 +1,9 @@
 /**
  * Checks that the installed Pulumi SDK works with these patches. The files in this folder use private parts of Pulumi's
- * SDK, because it otherwise reports success for a program that has lost a call, and the engine then deletes resources. No
- * other file may do so. Pulumi promises no compatibility for these parts, so this file checks their source.
- * Delete this file with the last patch of this folder, but keep the check of `oldestSdk`.
+ * SDK, which otherwise reports success for a program that has lost a call, so that the engine deletes resources. No
+ * file outside this folder may use private parts. Pulumi promises no compatibility for these parts, so this file checks
+ * their source.
+ * Delete this file when this folder has no patches left, but keep the check of `oldestSdk`.
  */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";

@@ -1,8 +1,7 @@
 /**
- * Name of the folder with a rehearsal's Pulumi states.
- * A rehearsal recovers a site on spare hosts while production runs. It has production's keys and bucket, so it must
- * only read there. The folder is in the rehearsal's Git clone of the site, and a variable tells each process that it
- * uses these states.
+ * Name of the folder with a rehearsal's Pulumi states. A rehearsal recovers a site on spare hosts while production
+ * runs. It has production's keys, so it must never write to the backup bucket. The folder is in the rehearsal's Git
+ * clone of the site, and the environment variable `ORRERY_REHEARSAL` marks each process that belongs to a rehearsal.
  */
 export const rehearsalFolder = "rehearsal";
 export const rehearsalVariable = "ORRERY_REHEARSAL";

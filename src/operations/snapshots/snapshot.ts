@@ -21,7 +21,7 @@ export interface SnapshotOptions {
   store?: () => Promise<StoreAccess | undefined>;
 }
 
-/** Saves a snapshot of etcd in the folder and in the store. An upgrade continues without the copy in the store. */
+/** Saves an etcd snapshot in the folder and in the bucket, and describes where. A failed upload doesn't throw. */
 export async function saveSnapshot(
   node: NodeAddress,
   name: string,

@@ -34,7 +34,7 @@ export class Store {
     return this.bucket.locationOf(this.keyOf(""));
   }
 
-  /** Returns the snapshots, oldest first. A copy in the folder `kept` is only listed if its original was deleted. */
+  /** Returns the snapshots, oldest first. A copy in `kept/` is only listed if its original was deleted. */
   async list(): Promise<StoredSnapshot[]> {
     const prefix = this.keyOf("");
     const found = (await this.bucket.list(prefix)).flatMap(({ key, time }) => {

@@ -46,7 +46,7 @@ function manifestsIn(configuration: string): (Place & { name: string })[] {
 
 /**
  * Names the manifests of a configuration, and hides names that can be secret.
- * @param record returns the digests of the values that can be printed: see `public-values.ts`
+ * @param record returns the digests of the values that are known not to be secret: see `public-values.ts`
  */
 export function printableManifests(configuration: string, record: () => string): string[] {
   const manifests = manifestsIn(configuration);
@@ -103,7 +103,10 @@ function componentOf(documents: Plain[], kind: string, olderKey: string): Plain 
   return documents.find((each) => each.kind === kind) ?? older;
 }
 
-/** @throws Error if a control plane keeps a manifest that is no longer planned */
+/**
+ * Applies only the planned manifest settings to each control plane node, and waits until Talos has loaded them.
+ * @throws Error if a node keeps a manifest that is no longer planned
+ */
 export async function supplyManifests(
   controlPlanes: GateNode[],
   options: OperationOptions,

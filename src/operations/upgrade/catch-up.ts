@@ -135,6 +135,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
     return [...controlPlanesOf(behind), ...behind.filter(({ role }) => role === "worker")];
   }
 
+  /** Upgrades the nodes from {@link find}, and then applies their configurations again. */
   async run(nodes: GateNode[]): Promise<void> {
     const { lock, upgrade, machineConfiguration, report } = this.options;
     try {
@@ -154,14 +155,15 @@ export class CatchUp extends Operation<CatchUpOptions> {
     }
   }
 
-  /** @throws RunError if a new node does not run its planned system, so that the next run checks it again */
+  /** Throws a `RunError` if a new node doesn't run its planned system, so that the next run checks it again. */
   requireFinished(): void {
     if (this.unfinished.length > 0)
       throw new RunError(`not all new nodes run their planned system: ${this.unfinished.join("; ")}`);
   }
 
   /**
-   * Returns the new nodes in Kubernetes whose machines can have kept a system. They can have joined after `earlier`.
+   * Returns the new nodes that may have booted an old Talos from their disks (`joined`). Reads the nodes from
+   * Kubernetes again (`seen`) if such a node may have joined since `earlier` was read.
    */
   private async findJoined(
     earlier: readonly KubernetesNode[],

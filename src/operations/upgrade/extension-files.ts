@@ -20,9 +20,7 @@ function hasExtensionFile(configuration: string): boolean {
   return documentsOf(configuration).some(isFile);
 }
 
-/**
- * Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts.
- */
+/** Adds the multipath file from `next` to a node's running configuration, once its Talos version accepts that. */
 export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl }: Tools): Promise<void> {
   if (!hasExtensionFile(next) || !talosHas(await talosctl.version(node), "multipathFile")) return;
   const running = await talosctl.machineConfiguration(node);

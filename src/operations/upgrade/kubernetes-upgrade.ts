@@ -27,8 +27,8 @@ interface KubernetesUpgrade {
 }
 
 /**
- * Sends all requests through a control plane without the VIP. The holder uses an IPv6 VIP as the source address of its
- * connections to other nodes, and they hang when the restart of its kubelet moves the VIP.
+ * Runs the upgrade with retries, through a control plane node that doesn't hold the VIP. The holder of an IPv6 VIP uses
+ * it as the source address of its connections to other nodes, which hang when a kubelet restart moves the VIP.
  * @throws ToolError if a step fails, or the connection fails repeatedly
  */
 export async function upgradeKubernetes(talosctl: Talosctl, upgrade: KubernetesUpgrade): Promise<void> {

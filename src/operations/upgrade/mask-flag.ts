@@ -1,6 +1,7 @@
 /**
- * Replaces the flag `node-cidr-mask-size` on running control planes before one of them boots Talos 1.14, with which its
- * controller manager would exit. Their planned configurations are only applied after the upgrade.
+ * Replaces the flag `node-cidr-mask-size` on running control planes before they boot Talos 1.14, on which the flag
+ * makes the controller manager exit. The planned configurations would fix that too late, because they are only applied
+ * after the upgrade.
  */
 
 import { talosHas } from "../../config/talos-versions.ts";

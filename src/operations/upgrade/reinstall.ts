@@ -39,6 +39,7 @@ export async function reusedDifference(
 }
 
 /**
+ * Upgrades and reboots those of `nodes` that have booted an old Talos, the first of each hardware kind alone.
  * @returns whether a node has rebooted
  * @throws RunError if a node does not get its system
  */

@@ -47,7 +47,7 @@ export interface Survey {
   nodes: UpgradeNode[];
   /** A message for each node that does not answer. */
   problems: string[];
-  /** Why it is unknown which nodes have another system for their next boot. @default it is known */
+  /** The error, if Kubernetes can't tell which nodes have a system staged for their next boot. @default it is known */
   unknownWrites?: string;
   /** Nodes that need another system, grouped by those that reboot together, in their order. */
   waves: UpgradeNode[][];
@@ -77,7 +77,10 @@ export function existingNodes({ cluster, isNew }: SurveyOptions): GateNode[] {
   return cluster.nodes.filter(({ name }) => !isNew(name));
 }
 
-/** @param timeoutSeconds timeout for a node to respond: an interrupted run can have left it rebooting */
+/**
+ * Reads the versions that each node runs, and groups the nodes that need another system into waves.
+ * @param timeoutSeconds time to wait for a node, because an interrupted run may have left it rebooting
+ */
 export async function survey(options: SurveyOptions, tools: Tools, timeoutSeconds: number): Promise<Survey> {
   const { cluster, release, machineConfiguration, progress, hadCanaries = false, reused = [] } = options;
   const existing = existingNodes(options);
@@ -157,7 +160,7 @@ export function talosOf(
   return canaries?.nodes.includes(name) ? canaries.release.talos : cluster.talos;
 }
 
-/** Describes what nodes run and their next systems lack. Nodes that lose the same parts share a line. */
+/** Lists the extensions and other parts that the upgrade removes. Nodes that lose the same parts share a line. */
 export function lossesOf({ waves }: Survey, { systems }: SurveyOptions): string[] {
   const lost = Map.groupBy(waves.flat(), ({ node, running }) => {
     const planned = systems?.nodes.get(node.name);
@@ -181,7 +184,10 @@ export function lowestVersions({ nodes }: Survey): Versions {
   };
 }
 
-/** @throws Error if a node runs a newer minor version, for example after a reverted upgrade, or would skip one */
+/**
+ * Returns the order in which Talos and Kubernetes are upgraded.
+ * @throws Error if a node would skip a minor version or go back to an older one, as after a reverted upgrade
+ */
 export function stepsOf(found: Survey): UpgradeStep[] {
   const { nodes, to } = found;
   if (nodes.length === 0) return [];

@@ -20,13 +20,13 @@ export interface UpgradePreviewOptions extends SurveyOptions {
   before?: ClusterVersions;
   /** Durations of the last upgrade. @default unknown */
   times?: UpgradeTimes;
-  /** Returns the values of a node that can be printed. @default none */
+  /** Returns which values of a node's configuration are not secret, and so can be printed. @default none */
   publicOf?: (node: string) => PublicValues;
   /** Receives the nodes that the upgrade drains. */
   describeDrains: (nodes: string[]) => Promise<void>;
 }
 
-/** Returns undefined if there is nothing to do. */
+/** Returns the steps, reboots and duration of the upgrade for the preview; undefined if there is nothing to do. */
 export async function planUpgrade(options: UpgradePreviewOptions, tools: Tools): Promise<PlannedUpgrade | undefined> {
   const { release, times = {} } = options;
   const found = await survey(options, tools, 0);

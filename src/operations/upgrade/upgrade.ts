@@ -1,7 +1,7 @@
 /**
  * Upgrades a running cluster. It first reads what the nodes run, so an interrupted upgrade continues where it stopped.
- * New machine configurations are applied afterwards: one with another Kubernetes version would only upgrade a single
- * node, without any check.
+ * New machine configurations are only applied afterwards, because applying one with another Kubernetes version would
+ * upgrade that node alone, without any check.
  */
 
 import { settingsPlace } from "../../config/command-name.ts";
@@ -51,7 +51,6 @@ export class Upgrade extends Operation<UpgradeOptions> {
   private started?: Promise<void>;
   private hasChanged = false;
 
-  /** Runs all steps of the upgrade in order. */
   private async upgrade(tools: Tools): Promise<void> {
     const { healthTimeoutSeconds, machineConfiguration, removeNodes, leaving = [], measured } = this.options;
     const found = await survey(this.options, tools, healthTimeoutSeconds);
@@ -122,7 +121,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     return problems.length + otherKubernetes.length + waves.length === 0;
   }
 
-  /** Describes what {@link run} will do; empty if there is nothing to do. */
+  /** Describes what {@link run} will do; undefined if there is nothing to do. */
   async preview(): Promise<PlannedUpgrade | undefined> {
     return planUpgrade(this.options, await this.live.connect());
   }
@@ -147,6 +146,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
   }
 
   /**
+   * Pulls the new installer on all nodes that need an upgrade.
    * @param isNext whether the first wave is the next to change. If it is a control plane node, its controller manager
    * and scheduler then give up their leases during the pull
    */
@@ -223,8 +223,9 @@ export class Upgrade extends Operation<UpgradeOptions> {
 }
 
 /**
- * Fails if it is unknown whether a node has another system on its disk for the next boot. If there are nodes to
- * upgrade, the gate waits for Kubernetes. Otherwise, a reverted upgrade would wrongly count as undone.
+ * Fails if no node needs an upgrade, but Kubernetes can't tell whether one has another system staged for its next boot.
+ * A reverted upgrade would otherwise count as undone. If nodes need an upgrade, their health check waits for
+ * Kubernetes.
  */
 function requireKnownWrites({ unknownWrites, waves }: Survey): void {
   if (unknownWrites === undefined || waves.length > 0) return;

@@ -1,8 +1,8 @@
 /**
  * Decides which facts about add-ons (namespace, delivery tool, Helm values) a run records in the Pulumi state.
- * A value that can't change after the installation stays as recorded. If it isn't recorded yet, a new add-on takes it
- * from the plan. A deployed add-on only does so if it's known to run with the planned values, because a state can
- * already be wrong. Pure functions.
+ * Some values are "fixed": they can't change after the installation, so their record is never overwritten. A missing
+ * record is filled from the deployed values. The planned value is only used if the add-on is new, or is known to run
+ * with it, because the user may just have edited it. Pure functions.
  */
 import type { AddonPlan, Values } from "../../addons/addon.ts";
 import { deployedValue } from "../../addons/delivery/deployed-values.ts";
@@ -56,7 +56,7 @@ export function chartsToRecord(plan: ChartsPlan, deployed: Deployed): Charts {
   return { addons: Object.fromEntries(Object.entries(addons).filter(hasContent)), values };
 }
 
-/** @param isPlanProof whether the add-on is new, or is known to have the planned values */
+/** Returns the fixed values to record. @param isPlanProof whether the planned values may be recorded */
 function fixedValues(
   { name, values }: AddonPlan,
   record: AddonRecord | undefined,

@@ -1,7 +1,4 @@
-/**
- * Warns about versions with a known vulnerability or without support, and names the line that fixes each. Pure
- * functions.
- */
+/** Warns about vulnerable or unsupported chart and image versions, with the edit that fixes each. Pure functions. */
 
 import { hasAddonFile } from "../../addons/plan/addon-folder.ts";
 import { type Advisory, advisories, faultsOf, fixOf } from "../../addons/versions/advisories.ts";
@@ -69,7 +66,7 @@ function plannedFaults(plan: ChartsPlan, known: readonly Advisory[]): Fault[] {
   return faultsIn(charts, plannedImages(plan), known);
 }
 
-/** Like `advisoryWarnings`, but a fault counts until its fix is deployed. */
+/** Like `advisoryWarnings`, for the versions that are running. A warning stays until its fix is deployed. */
 export function runningFaults(plan: ChartsPlan, running: Running, known: readonly Advisory[] = advisories): string[] {
   const planned = faultsIn(plannedCharts(plan), plannedImages(plan), known);
   const charts = plannedCharts(running.plan).map((each) => ({
@@ -93,7 +90,7 @@ function faultsIn(
   images: readonly PlannedImage[],
   known: readonly Advisory[],
 ): Fault[] {
-  // Charts that share a version can differ after a failed upgrade, so check the oldest of each group.
+  // Some charts must have the same version, but can differ after a failed upgrade. Check the oldest of each group.
   const oldestFirst = charts.toSorted((a, b) => compareVersions(a.chart.version, b.chart.version));
   const oldest = oneOfEachGroup(oldestFirst);
   const ofCatalogue = charts.filter((each) => oldest.includes(each) && !hasAddonFile(each.addon));

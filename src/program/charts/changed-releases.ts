@@ -208,7 +208,7 @@ const secretName = /(passw(or)?d|token|(client|api)_?secret|(api|access|private)
 /** By add-on: whether `up` upgrades its release although the state has the same chart and values. */
 export type ForcedReleases = ReadonlyMap<string, { isForced: boolean }>;
 
-/** @param secrets of the stack, by their keys */
+/** Returns the Helm releases that are new, or whose chart or values change. @param secrets of the stack, by key */
 export function changedReleases(
   plan: ChartsPlan,
   deployed: Deployed,

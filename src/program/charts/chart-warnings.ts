@@ -22,9 +22,9 @@ import { archiveOf } from "./render-release.ts";
 import { changedCharts, isSameVersion, type VersionOf } from "./stored-charts.ts";
 
 /**
- * Returns one warning for each untested version, however many add-ons and downstream clusters have it. Unless a newer
- * version is tested, there is no warning for a version that is already deployed, or for the first installation of a
- * newer patch of a tested version, which `orrery init` selects.
+ * Returns one warning for each untested version, however many add-ons and downstream clusters have it. Two cases get no
+ * warning: a version that is already deployed, and the first installation of a newer patch of a tested version, as
+ * `orrery init` selects it. A version that is older than the default is reported even then.
  */
 export function untestedWarnings(charts: readonly PlannedChart[], stored?: VersionOf): string[] {
   const isSettled = (each: PlannedChart): boolean =>
@@ -95,7 +95,7 @@ export function stepWarnings(charts: readonly PlannedChart[], stored: VersionOf)
   });
 }
 
-/** Names the CRDs that a hook applies, because they are not resources of the stack. */
+/** Lists the CRDs that a hook applies with a chart upgrade. They aren't resources, so Pulumi's diff omits them. */
 export function definitionWarnings(addons: readonly AddonPlan[], deployed: Deployed, project: string): string[] {
   const releases = deployed.resources.within(types.platformAddons).ofType(types.helmRelease);
   return releases.flatMap(({ outputs }) => {

@@ -1,6 +1,6 @@
 /**
- * Finds the images of Orrery 1.3 and earlier that a cluster still runs. It only reads what Orrery itself has set: the
- * user's own workloads can have the same images.
+ * Finds the images of Orrery 1.3 and earlier that a cluster still runs. The cluster keeps them, so that updating Orrery
+ * changes no version. Only Orrery's own objects are read, because the user's workloads can have the same images.
  */
 
 import { earlierCharts, earlierImages } from "../../addons/versions/earlier-versions.compat.ts";
@@ -42,8 +42,9 @@ function ownValues(config: ClusterConfig, cluster: string | undefined): unknown[
 }
 
 /**
- * Returns whether OpenBAO's values name no image where 1.4 would have set a tag; undefined if they do not show that.
- * @param own the values in the stack file
+ * Returns whether OpenBAO was deployed before Orrery 1.4, which began to set the image tag in its Helm values.
+ * Undefined if the values can't tell.
+ * @param own the user's values in the stack file
  */
 function lacksPatch(values: unknown, chartVersion: string | undefined, own: readonly unknown[]): boolean | undefined {
   const namesImage = (each: unknown, path: string[]): boolean =>

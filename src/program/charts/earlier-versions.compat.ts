@@ -1,4 +1,4 @@
-/** Finds the default versions of Orrery 1.3 and earlier that a cluster still runs. */
+/** Finds the default versions of Orrery 1.3 and earlier that a cluster still runs, so that its plan keeps them. */
 import { earlierCharts } from "../../addons/versions/earlier-versions.compat.ts";
 import { versionGroup } from "../../addons/versions/upgrade-rules.ts";
 import { oldestDefaults } from "../../config/defaults.ts";
@@ -14,7 +14,7 @@ import { isSameVersion, storedCharts, type VersionOf } from "./stored-charts.ts"
 type Earlier = Pick<ClusterFacts, "earlierVersions">;
 type Objects = readonly Partial<KubernetesObject>[];
 
-/** @param objects of a state or of rendered files */
+/** Returns the chart versions and image tags to keep. @param objects of a state, or of the files rendered for Git */
 export function earlierVersionsIn(config: ClusterConfig, versionOf: VersionOf, objects: Objects): Earlier {
   const charts = [undefined, ...Object.keys(config.downstream?.clusters ?? {})].flatMap((cluster) =>
     Object.entries(earlierCharts).flatMap(([addon, { version }]) => {

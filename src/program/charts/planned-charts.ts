@@ -1,7 +1,4 @@
-/**
- * Lists the charts of a cluster and of the downstream clusters that it manages, with the origin of each version. Pure
- * functions.
- */
+/** Lists the charts of a cluster and of its downstream ("managed") clusters, with the origin of each version. */
 
 import type {
   Addon,
@@ -54,7 +51,7 @@ export interface PlannedChart extends ChartId {
   defaults: Defaults;
   /** Whether the version depends on the cluster's release in `Pulumi.shared.yaml`. */
   followsRelease: boolean;
-  /** Whether Orrery or the add-on's file has not been tested with the version. */
+  /** Whether the version is untested, according to Orrery's catalogue or the custom add-on's file. */
   isUntested: boolean;
   /** The version that the chart gets if no stack file names one. */
   usual: string;
@@ -100,9 +97,7 @@ export function deliveringObjects({ managed = [] }: Pick<ChartsPlan, "managed">)
   return [...new Set(managed.map(({ deliveredBy }) => deliveredBy))].flat();
 }
 
-/**
- * Returns the edit that gives a chart another version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`.
- */
+/** Returns the edit for another chart version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`. */
 export function versionEdit({ source, clusterPath, releasePath }: PlannedChart, version: string): string {
   return source === "cluster"
     ? `${clusterPath}.version to ${version}`

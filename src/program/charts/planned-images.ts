@@ -12,7 +12,10 @@ import type { ChartsPlan } from "./planned-charts.ts";
 export interface PlannedImage {
   name: ImageName;
   tag: string;
-  /** True if the chart selects the tag, so naming it would change the values. @default false */
+  /**
+   * True if the tag is the chart's own default, so that setting it in `imageTags` would change the Helm values.
+   * @default false
+   */
   isOfChart?: true;
   /** Name of the managed cluster. @default the stack's own cluster */
   cluster?: string;

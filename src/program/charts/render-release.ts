@@ -72,7 +72,10 @@ interface Rendering {
 
 type RenderedRelease = Pick<PlannedRelease, "name" | "namespace" | "kubernetes" | "application" | "neighbors">;
 
-/** @param values with the texts of their secrets */
+/**
+ * Renders a release with a dry run of its upgrade if the cluster allows that, and otherwise with `helm template`.
+ * @param values with their secrets filled in
+ */
 export async function renderRelease(
   release: RenderedRelease,
   values: Values,
@@ -140,12 +143,12 @@ function doubtOf(
   return onApis && hasUnknownApis ? "the template asks for APIs, which this run can install" : undefined;
 }
 
-/** Returns a refusal with the file and the key of a release. */
+/** Returns a refusal that points to a Helm release's settings in the stack file. */
 export function refusalOf(stack: string, path: string, message: string, hint: string): string {
   return locate([{ path, message, hint }], stackFileName(stack), clusterKey).map(describe).join();
 }
 
-/** @param error of Helm, without secrets */
+/** Turns a rendering error into a refusal, at the wrong value if Helm names one. @param error without secrets */
 export function renderRefusal(stack: string, { path, chart }: PlannedRelease, error: string): string {
   const isOfSchema = error.startsWith("values don't meet");
   const [, owner, pointer = ""] = /^([\w.-]+):\n[\s\S]*?- at '([^']*)': (?!validation failed)/m.exec(error) ?? [];

@@ -9,19 +9,21 @@ import type { ClusterPlan } from "../plan/cluster-plan.ts";
  * add-ons. Deployments don't use them.
  */
 export interface Samples {
-  /** Returns the manifests with which it delivers an add-on. */
+  /** Returns the manifests with which the feature delivers an add-on. */
   manifests?(facts: ClusterFacts, addon: AddonPlan): string[];
-  /** Returns the objects that it creates for a plan, in groups that a report identifies by `entry` and `from`. */
+  /**
+   * Returns the objects that the feature creates for a plan, in groups that a report identifies by `entry` and `from`.
+   */
   objects?(plan: ClusterPlan): { entry: string; from: string; objects: readonly object[] }[];
-  /** Returns all that it plans for a cluster, which is searched for images that must be published. */
+  /** Returns everything that the feature plans for a cluster, so that a tool can find the images to publish. */
   withImages?(plan: ClusterPlan): { entry: string; objects: unknown };
-  /** Returns its rules for Prometheus, with the default schedules. */
+  /** Returns the feature's Prometheus rules, with the default schedules. */
   alerts?(): Values[];
   /** Versions to store in a new set of defaults (Orrery's numbered default versions), besides charts and images. */
   versions?: Omit<ReleasedVersions, "charts" | "images">;
   /** Returns the resource pools that the lab must have on Proxmox VE before the first `up`. */
   resourcePools?(cluster: ClusterConfig, shared: SharedConfig): string[];
-  /** Scripts of its pods that the lab runs instead of imitating them, by the names of their files. */
+  /** Scripts in the feature's pods that the lab really runs, instead of simulating them, by file name. */
   scripts?: Readonly<Record<string, string>>;
 }
 

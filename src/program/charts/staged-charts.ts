@@ -55,8 +55,8 @@ export function stagedChanges(
       // While an interrupted upgrade is resumed, only the versions in the release's `charts` wait, because they can
       // have been edited since it began.
       if (deployed.upgradingTo && (source !== "release" || releaseKeys.has(addon))) return false;
-      // A downstream cluster's network plugin changes with its machines, so it doesn't wait here. Neither do the charts
-      // of a downstream cluster that has another release.
+      // In a downstream cluster, Cilium and the Gateway API change together with the machines, so they don't wait here.
+      // If that cluster has a different release than this one, none of its charts wait.
       return cluster === undefined || (releaseName === plan.facts.releaseName && !releaseKeys.has(addon));
     },
   );
@@ -178,7 +178,10 @@ async function liveCauses(
       .find(Boolean) ?? problemOf(versionGroup(installingAddon(addon)));
 }
 
-/** @param after the cluster that the charts wait for. @default they only wait for the release */
+/**
+ * Holds each chart that must wait at its deployed version, and warns about it.
+ * @param after the staging cluster. @default the charts only wait because the cluster keeps its release
+ */
 function staged(
   changes: readonly ChangedChart[],
   waitOf: (change: ChangedChart) => Wait,

@@ -13,8 +13,8 @@ import { types } from "../../model/resource-types.ts";
 type StartedDefaults = Pick<Release, "defaults" | "imageTags">;
 
 /**
- * Returns the `defaults` and `imageTags` that this `up` begins to deploy, if they are new. They are stored separately,
- * because the stack output `release` only gets them after a successful `up`.
+ * Returns the `defaults` and `imageTags` that this `up` begins to deploy, if they are new. `PlatformAddons` stores them
+ * in its outputs, because the stack output `release` only gets them after a successful `up`.
  * @param ofSite the site's defaults, which a first `up` does not need to store
  */
 export function startedDefaults(
@@ -34,7 +34,7 @@ export function startedIn({ resources }: Deployed): StartedDefaults {
 
 /**
  * Adds the `defaults` and `imageTags` whose rollout has begun to the release that a waiting cluster keeps, unless the
- * `next` release goes back to the current ones.
+ * user has reverted them in the `next` release.
  */
 export function withStarted<T extends StartedDefaults>(current: T, started: StartedDefaults, next: Release): T {
   const tags = Object.entries(next.imageTags ?? {}).flatMap(([name, tag]) => {

@@ -84,7 +84,9 @@ interface ChartChange {
   since: string;
 }
 
-/** Returns the last change of each chart, by its key. Those without one have run at least as long as the release. */
+/**
+ * Returns the last change of each chart, by its key. A chart without an entry has run at least as long as the release.
+ */
 export function recordedChanges({ outputs }: Deployed): Map<string, ChartChange> {
   return new Map(Object.entries((outputs?.().chartChanges ?? {}) as Record<string, ChartChange>));
 }

@@ -18,7 +18,8 @@ import { vnetUsersProblem } from "./vnet-users.ts";
 
 /**
  * Reads the state of a cluster, and sets up its guards.
- * @returns the run, its guard, and the stack files with `protect` set to whether this run protects the cluster
+ * @returns the run, the guard that wraps its resources, and the stack files, in which the cluster's `protect` has the
+ * value that is in effect for this run
  * @throws pulumi.RunError if the run must not begin
  */
 export async function beginClusterRun(

@@ -9,14 +9,15 @@ import type { CheckedPlan } from "./checked-plan.ts";
 interface CiliumOrder {
   forNodes: { cilium?: Promise<pulumi.Resource[]>; hasCilium?: () => Promise<boolean> };
   forAddons(talos: TalosCluster): { nodes?: pulumi.Resource[] };
-  /** Passes the resources of Cilium to the nodes that wait for them. */
+  /** Passes Cilium's resources to the waiting nodes, once `PlatformAddons` exists. */
   resolve(platform: PlatformAddons): void;
 }
 
 /**
  * Decides whether the nodes wait for Cilium, or Cilium for the nodes. Cilium may need an upgrade before Kubernetes,
- * whose version changes as soon as the first node gets its configuration. The run that empties a node keeps the stored
- * order, because it uses `--target`, and the engine can't reverse the dependencies of untargeted resources.
+ * whose version changes as soon as the first node gets its configuration. The first run of `orrery replace`, which
+ * removes a node, keeps the stored order, because it uses `--target`, and the engine can't reverse the dependencies of
+ * untargeted resources.
  */
 export function ciliumOrder({ addons, deployed, facts, mode }: CheckedPlan): CiliumOrder {
   const isNetworkFirst =

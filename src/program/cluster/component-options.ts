@@ -46,8 +46,8 @@ export function checkedOptions(kind: ComponentKind, opts: GivenOptions): Compose
 }
 
 /**
- * Adds the user's options to Orrery's, except `protect` and `dependsOn`. The user's functions run first, so that the
- * guards get their result.
+ * Adds the user's options to Orrery's, except `protect` and `dependsOn`. The user's transforms run first, so that the
+ * guards check the transformed resources.
  */
 export function withOwnOptions(
   own: ComposedOptions,

@@ -50,7 +50,8 @@ export class ComposeCalls {
     const own = checkedOptions(kind, opts);
     if (own.protect) this.plan.protection.addComponent(kind);
     const dependsOn = this.own.entriesOf(kind, own);
-    // The network waits for the checks, which need the image's installers. An image that waits for it would deadlock.
+    // The network waits for the checks, which need the image's installers. An image that depends on the network would
+    // deadlock.
     if (kind === "TalosImage" && this.made.Network && dependsOn.length > 0)
       throw composeError(
         "must create TalosImage before Network to give it dependsOn, because the network waits for it",
@@ -76,7 +77,7 @@ export class ComposeCalls {
     };
   }
 
-  /** Must be called when `compose` has returned. @throws pulumi.RunError if a component is missing */
+  /** Returns the four components, after `compose` has returned. @throws pulumi.RunError if one is missing */
   end(): Components {
     this.isComposing = false;
     return {
@@ -88,8 +89,8 @@ export class ComposeCalls {
   }
 
   /**
-   * Returns the component that another one gets as an argument.
-   * @throws pulumi.RunError if it is not the one of the plan, which is the only one that the guards have checked
+   * Checks and returns a component that `compose` passes to another component.
+   * @throws pulumi.RunError if it wasn't created from the plan, because the guards have only checked the plan
    */
   argument<K extends ComponentKind>(of: ComponentKind, key: string, given: unknown, kind: K): ComponentOf[K] {
     const component = this.require(kind, of);

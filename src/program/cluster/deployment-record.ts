@@ -69,7 +69,7 @@ export class DeploymentRecord {
     return refusals(olderStateProblem(this.stack, this.own, last));
   }
 
-  /** Registers the serial, and returns the step that must precede the first change. */
+  /** Registers the serial, and returns the function that raises it. Call that function before the first change. */
   begin(deployed: DeployedStack): () => Promise<void> {
     this.serial = new StateSerial(this.state, deployed);
     deployed.requireLatestState = AsyncResource.bind(async () => {
@@ -81,7 +81,7 @@ export class DeploymentRecord {
   }
 
   /**
-   * Tries again if the cluster has not answered so far.
+   * Compares and raises the serial, if the cluster didn't answer earlier in this run.
    * @param kubeconfig of this run
    * @throws pulumi.RunError if the state is an older copy
    */

@@ -34,9 +34,9 @@ export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
 }
 
 /**
- * Deletes the files that are named like the provider's copies, belong to this user, and contain the client key of one
- * of the `originals`. They must be newer than `sinceMs`, or older than each running provider, like those of a killed
- * run.
+ * Deletes the provider's copies: files with its naming pattern that belong to this user, and contain the client key of
+ * one of the `originals`. A copy is deleted if it's newer than `sinceMs`, and so from this run. It's also deleted if
+ * it's older than every running provider, as after a killed run.
  * @param running the user's running processes; without them, only files newer than `sinceMs` are deleted
  */
 export function deleteCopies(

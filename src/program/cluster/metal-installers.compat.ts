@@ -2,8 +2,8 @@ import { installedMachine, planMetalInstallers } from "../../../components/talos
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 
 /**
- * Returns the Talos installer images of the deployed bare-metal nodes. Older states don't store them, so they are
- * planned again, without a digest, as those nodes got them.
+ * Returns the Talos installer images of the deployed bare-metal nodes. Older states don't store these images, so it
+ * derives them from the plan. The result has no digests, because such nodes were installed without one.
  */
 export function metalInstallersIn({ release, nodes }: Deployed, facts: ClusterFacts): string[] {
   if (release?.since === undefined) return [];

@@ -32,7 +32,7 @@ export function outputsOfRun(plan: CheckedPlan, composed: Composed): Outputs {
   const outputs = clusterOutputs(plan, composed);
   const { state } = plan.apiContext;
   if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
-  // With a `Cluster` in the user's program, that program decides the stack outputs, so report ours to the command.
+  // A user's program with a `Cluster` chooses its own stack outputs, so send the cluster's outputs to the CLI.
   if (plan.own) sendReport({ kind: "cluster-view", view: viewOf(outputs) });
   const nodeChanges = outputsAfterNodes(plan, composed).then(async (late) => {
     await plan.deployment?.end(composed.talos.kubeconfig);
@@ -92,14 +92,14 @@ export function nodeOutputs({ facts, deployed }: CheckedPlan): (NodeSummary & { 
   }));
 }
 
-/** Returns whether a run removes or imports nodes, and so repairs none. */
+/** Returns whether the run must not repair nodes: a destroy, an import, or the first run of `orrery replace`. */
 export function keepsNodes({ destroying, mode }: CheckedPlan): boolean {
   return destroying || emptiedNodeOf(mode) !== undefined || mode.kind === "import";
 }
 
 /**
- * Waits until Pulumi has changed the nodes, restores absent ones, and returns the remaining outputs. The outputs
- * `absentNodes` and `pendingNodes` only appear in a preview.
+ * Waits until Pulumi has changed the nodes, repairs the nodes that are absent, and returns the remaining outputs. The
+ * outputs `absentNodes` and `pendingNodes` only appear in a preview.
  */
 async function outputsAfterNodes(
   plan: CheckedPlan,

@@ -35,7 +35,7 @@ export class OwnDependencies {
     return this.hasDependencies || this.order.length > this.ofComponents;
   }
 
-  /** Counts all resources as those of a component, until the returned function is called. */
+  /** Counts new resources as a component's instead of the user's, until the returned function is called. */
   beginComponent(): () => void {
     const first = this.order.length;
     return () => {
@@ -43,7 +43,7 @@ export class OwnDependencies {
     };
   }
 
-  /** @throws pulumi.RunError if the option has something other than resources */
+  /** Returns the entries of a component's `dependsOn`. @throws pulumi.RunError if one is not a resource */
   entriesOf(kind: ComponentKind, { dependsOn }: ComposedOptions): OwnDependency[] {
     const checked = (value: unknown): pulumi.Resource[] => {
       const resources = [value].flat(2).filter((each) => each !== undefined && each !== null);

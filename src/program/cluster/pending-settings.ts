@@ -18,7 +18,7 @@ export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): P
   // `up --target` can skip the resource with the Talos secrets, so the talosconfig may be unknown.
   const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
   const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };
-  // The state is from before this run, so a node that it has changed matches the planned configuration instead.
+  // Also pass the planned configurations, because the state was read before this run changed the nodes.
   const configurationOf = (node: string) => knownValue(talos.lifecycle.texts.get(node) ?? pulumi.output(""));
   const remaining = await readRemaining({
     stack: pulumi.getStack(),

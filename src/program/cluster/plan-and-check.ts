@@ -41,7 +41,7 @@ import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
 
 /**
- * Runs the steps Plan and Check. It first finishes the step Read, with the hosts and versions of the running machines.
+ * Reads the hosts and versions of the running machines, plans the cluster, and runs the guards on that plan.
  * @throws ConfigError with the problems of the plan
  */
 export async function checkedPlan(
@@ -99,7 +99,7 @@ export async function checkedPlan(
 
 type Found = Omit<StackInputs, "owned"> & { deployed: Located };
 
-/** Plans the cluster, and plans it again if the first plan reveals something that must stay as it is. */
+/** Plans the cluster, and plans it again if some versions must stay, such as charts that wait for staging. */
 async function planFor(
   stack: string,
   files: StackFiles,
@@ -178,8 +178,9 @@ interface Target {
 }
 
 /**
- * Determines the kind of the run and its versions. If Pulumi's command line is unknown, a destroy arrives here too. It
- * is recognized because Pulumi continues after `rejectUnlessDestroyed`, which ends any other run.
+ * Determines the kind of the run and its versions. If the program can't read Pulumi's command line, a destroy looks
+ * like an `up` at first. A refused version then tells them apart: `rejectUnlessDestroyed` ends an `up`, but Pulumi
+ * continues after it in a destroy.
  */
 async function targetOf(
   stack: string,

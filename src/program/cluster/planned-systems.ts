@@ -8,7 +8,7 @@ import { awaitsEtcd } from "../mode.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { keepsNodes } from "./outputs.ts";
 
-/** Returns the system that each node must run after this `up`. */
+/** Returns the Talos version, Kubernetes version and image that each node must run after this `up`. */
 export function plannedSystems(plan: CheckedPlan): PlannedSystems {
   const { config, facts, canaries, deployed, conditions } = plan;
   const { isRefreshed = false } = plan.caller;

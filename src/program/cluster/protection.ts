@@ -8,13 +8,14 @@ import type { Outputs, ProgramOptions } from "../options.ts";
 type Options = Pick<ProgramOptions, "own" | "mode" | "caller">;
 
 /**
- * Whether a cluster has `protect`: in its settings, or in the options of `Cluster` or of one of the four components.
+ * Tracks whether a cluster is protected from a destroy. The user can set `protect` in the cluster's settings, in the
+ * options of `Cluster`, or in those of one of the four components.
  */
 export class Protection {
   private readonly stack: string;
   private readonly options: Options;
   private readonly places: string[] = [];
-  /** Whether `Cluster` or one of the four components has the option. */
+  /** Whether `Cluster` or one of the four components has the option `protect`. */
   private isOfComponent: boolean;
   private hasWarned = false;
 

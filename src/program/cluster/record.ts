@@ -33,7 +33,10 @@ export const outputNames: readonly string[] = [
   ...["absentNodes", "pendingNodes", "nodeChanges"],
 ];
 
-/** Returns the outputs that the next run and the commands read. Values from a state are no longer marked as secret. */
+/**
+ * Returns the outputs that the next run and the commands read. It marks the secret ones again, because values read from
+ * a state have lost that mark.
+ */
 export function recordOf(outputs: Outputs): Outputs {
   const known = Object.entries(outputs).filter(([name]) => plain.includes(name) || secret.includes(name));
   return Object.fromEntries(known.map(([name, value]) => [name, secret.includes(name) ? pulumi.secret(value) : value]));

@@ -17,10 +17,10 @@ export function areAddonsFirst({ cilium, netboot }: ForNodes): boolean {
 }
 
 /**
- * Returns what the add-ons wait for. While Kubernetes is down, they also wait for the repair of the nodes. Otherwise, a
- * changed add-on would fail at once, and end the run before it has repaired the nodes or prepared them for an etcd
- * snapshot. A cluster that was down must also first confirm that the state isn't an older copy.
- * @param forNodes what the nodes wait for themselves
+ * Returns the dependency of the add-ons. While Kubernetes is down, the add-ons also wait until `up` has repaired the
+ * nodes. Otherwise, a changed add-on would fail and end the run before the nodes are repaired, or prepared for an etcd
+ * restore. If the cluster didn't answer earlier, the check for an outdated copy of the state is repeated first.
+ * @param forNodes the add-ons that must be deployed before the nodes
  */
 export function beforeAddons(
   plan: CheckedPlan,

@@ -20,7 +20,7 @@ import { outputsAfterShared, reviewsPendingReleases } from "./pending-release.ts
 import type { ClusterRun } from "./run.ts";
 
 export interface StackInputs {
-  /** Outputs of the stack `shared`; for a preview that follows its deployment, those that it will have. */
+  /** Outputs of the stack `shared`; in a preview, they can include the edits that `shared` will deploy first. */
   available: SharedFacts;
   guests: Guest[];
   /** For each VM that the stack expects, whether the VM with that ID belongs to this stack. */
@@ -38,7 +38,7 @@ export async function readStackInputs(
   const { afterShared, afterRefresh, correctsState } = caller;
   enforceFindings("misread-vms", refusals(misreadProblem(stack, deployed, files.shared.proxmox)), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
-  // Skip the check for a deployed cluster, which has found `shared` before, because reading a state takes time.
+  // Only check that the stack `shared` exists for a new cluster, because reading a state takes time.
   if (!afterShared && deployed.nodes.size === 0) await requireSharedStack();
   const reference = sharedReference();
   const [outputs, listed] = await Promise.all([

@@ -33,7 +33,7 @@ export function volumeWaits(plan: CheckedPlan, talos: TalosCluster, netbooted: r
         Promise.reject(new Error(`cannot install add-on ${addon.name}: ${messageOf(error)}`)),
       );
     });
-    // Argo CD or Flux would install an add-on from Git as soon as it runs, so its own first installation waits too.
+    // A new Argo CD or Flux must wait too, because it would install an add-on from Git as soon as it starts.
     const engines = plan.addons.filter(
       ({ name, provides }) =>
         addon.fromGit && provides.includes(`delivery:${addon.delivery}`) && !deployed.chartOf?.(name),

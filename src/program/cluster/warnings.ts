@@ -85,8 +85,8 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
 
 /**
  * Returns the warnings about a cluster's charts, images and defaults (Orrery's numbered set of default versions).
- * @param isHeld whether the cluster waits for newer versions. They may fix known vulnerabilities, so those warnings are
- * omitted
+ * @param isHeld whether the cluster waits for newer versions. Warnings about known vulnerabilities are then omitted,
+ * because the newer versions may fix them
  */
 export function versionWarnings(plan: ClusterPlan, stored: VersionOf, isHeld = false): string[] {
   const charts = plannedCharts(plan);

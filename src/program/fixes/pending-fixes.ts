@@ -9,7 +9,9 @@ import { featureChecks } from "../guards/feature-checks.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import { fixes } from "./fixes.ts";
 
-/** Includes the fixes that do not concern the cluster, because an add-on that it gets later has them from the start. */
+/**
+ * The stack output after an `up`. It lists all fixes, because an add-on that is enabled later has its fixes already.
+ */
 export const fixesOutput = { orreryFixes: Object.keys(fixes).sort() };
 
 /** Returns whether a cluster was last deployed without a fix; false before its first successful `up`. */

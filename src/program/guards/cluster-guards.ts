@@ -85,7 +85,7 @@ const planGuards = {
   "used-objects": checkReferences,
   storage: checkStorage,
   disks: checkDisks,
-  // Skip this in a preview, which reports the installation disk, or this refusal, with the step of each node.
+  // Skip this in a preview, where each new node's hook already reports its installation disk or the refusal.
   "install-disks": ({ plan, deployed, isPreview }) =>
     isPreview || isMocked() ? [] : checkInstallDisks(plan.facts, deployed),
   "user-volumes": ({ plan, deployed }) => checkUserVolumes(plan, deployed),
@@ -96,7 +96,7 @@ const planGuards = {
 
 type Name = GuardName<"plan">;
 
-/** These start VMs, and download and render charts, so they follow all other guards. */
+/** These guards run last, because they start VMs, or download and render charts. */
 const last: Name[] = ["running-nodes", "charts", "chart-changes"];
 
 const inImport: Name[] = ["state", "conditions", "canaries", "talosctl", "disks", "running-nodes", "charts"];
@@ -170,8 +170,8 @@ async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Pro
 }
 
 /**
- * Refuses a run with open decisions: risks that the user must fix, or accept in the stack file. A repair only warns,
- * because it must not wait for them.
+ * Refuses a run with open decisions: risks that the user must fix, or accept in the stack file. `recover` and `replace`
+ * only warn, because an open decision must not block a repair.
  */
 async function checkDecisions(context: GuardContext): Promise<Finding[]> {
   const { stack, plan, run } = context;

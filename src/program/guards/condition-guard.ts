@@ -47,8 +47,9 @@ export class ConditionGuard {
   }
 
   /**
-   * Checks the conditions in the state. During a rotation, even the outputs of a run without changes would bring back
-   * the old authority. During an import, running nodes would count as new.
+   * Refuses the whole run if a condition in the state forbids it, such as an unfinished rotation or import. During a
+   * rotation, even a run without changes would write the old certificate authority back to the stack outputs. During an
+   * import, running nodes would count as new.
    * @throws pulumi.RunError if the program must not run
    */
   async checkState(vms: VmControl): Promise<void> {
@@ -102,8 +103,8 @@ export class ConditionGuard {
   }
 
   /**
-   * Returns the actions that must be checked up front. Hooks cannot check them: none can be added to a resource that
-   * leaves the plan, and an upgrade counts as begun before any hook runs.
+   * Returns the actions that must be checked up front. Hooks can't do that: a removed resource gets no new hook, and an
+   * upgrade counts as begun before any hook runs.
    */
   private intentsOf({ facts, addons, canaries }: Plan, deployed: Deployed): Intent[] {
     const { nodes, release, upgradingTo } = deployed;

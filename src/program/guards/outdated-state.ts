@@ -14,7 +14,7 @@ import type { ClusterPlan } from "../plan/plan.ts";
 const hint = () =>
   `\`${cliWithoutStack("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the current state, or restore that state with \`${cli("pulumi")} stack import\``;
 
-/** Refuses a state with which Pulumi would change another cluster, or create a second one next to the running one */
+/** Refuses a state with which Pulumi would change another cluster, or create a second one next to the running one. */
 export async function checkState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<Finding[]> {
   const { talosconfig, isBootstrapped, nodes } = deployed;
   if (!talosconfig || !isBootstrapped) return [];
@@ -41,7 +41,10 @@ export async function checkState({ facts }: ClusterPlan, deployed: Deployed, gue
   );
 }
 
-/** Returns why a state is that of an earlier cluster, whose VMs all look lost or copied; undefined if nothing shows it. */
+/**
+ * Returns a refusal if the control plane nodes reject the state's credentials. The state then belongs to an earlier
+ * cluster, which explains why its VMs look lost or cloned.
+ */
 export async function earlierClusterProblem(deployed: Deployed, name: string): Promise<string | undefined> {
   if (!deployed.talosconfig || !deployed.isBootstrapped) return undefined;
   const cluster = clusterInState(deployed, name);

@@ -29,9 +29,9 @@ import { storedHooksRecord } from "./own-resources/stored-hooks.compat.ts";
 interface Protection {
   /** Returns why the stack must not be destroyed; undefined if it may be. */
   destroyProblem: () => Promise<string | undefined>;
-  /** Returns whether Pulumi protects the deletion guard as well, once the resources are constructed. */
+  /** Returns whether the deletion guard gets Pulumi's `protect`. Called after the resources are constructed. */
   protect: () => boolean;
-  /** Returns further outputs to store in the deletion guard, once the resources are constructed. */
+  /** Returns further outputs to store in the deletion guard. Called after the resources are constructed. */
   record: () => Outputs;
   /** Returns the outputs of a run that leaves out some resources. */
   keptOutputs: (planned: Outputs) => Outputs;

@@ -6,8 +6,8 @@ import type { Deployed } from "../../model/facts.ts";
 const addon = "proxmox-csi";
 
 /**
- * Reports the storages of proxmox-csi that cannot hold disks according to `orrery:shared`. A storage that the file does
- * not list can exist in Proxmox VE, so it is accepted if a deployed cluster can already use it.
+ * Refuses a storage of proxmox-csi that `orrery:shared` doesn't list for disks. If the deployed add-on may already use
+ * the storage, it's accepted, because it can exist in Proxmox VE without being listed.
  * @param deployed undefined while the state is unknown
  */
 export function addonStorageProblems(config: ClusterConfig, { proxmox }: SharedConfig, deployed?: Deployed): Problem[] {

@@ -13,7 +13,9 @@ interface Setting {
   path?: string;
 }
 
-/** @returns no domain if it is the default or invalid */
+/**
+ * Returns the cluster's DNS domain, unless it's the default or invalid. It must match on all nodes, and can't change.
+ */
 export function planDnsDomain(
   config: ClusterConfig,
   nodes: readonly NodePlan[],

@@ -78,8 +78,8 @@ interface Versions {
 }
 
 /**
- * Selects the version of a neighbor's settings. A rescue also deploys its cluster's pending edits, so it compares them
- * with the neighbor's current settings.
+ * Selects the version of a neighbor's settings. A rescue prefers the valid part of the current file to an outdated
+ * copy, because it also deploys its own cluster's pending edits, which must not conflict with the neighbor.
  */
 function settingsFor(purpose: Purpose, neighbor: Versions): ClusterConfig | undefined {
   return purpose === "read" || isCurrent(neighbor) ? neighbor.copy : (neighbor.validPart ?? neighbor.copy);

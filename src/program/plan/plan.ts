@@ -60,7 +60,7 @@ export function planCluster(stack: string, files: StackFiles, existing?: Existin
  * Reads the stack files of a folder for one stack.
  * @param env environment with the credentials for Proxmox VE; not checked if undefined
  * @param value the stack's cluster, if the program defines it
- * @param copies folder with earlier copies of the stack files. With it, the file of a neighbor can be invalid
+ * @param copies folder with earlier copies of the stack files, which replace the invalid files of other stacks
  * @throws ConfigError with all problems of all files, including those in the plan of this stack
  */
 export function readSite(
@@ -116,8 +116,8 @@ interface Checked {
 }
 
 /**
- * Plans a cluster stack. If it has problems, the plan only serves to find more of them, such as missing secrets. An
- * unexpected error becomes a problem of the stack file, so that the user knows where to look.
+ * Plans a cluster stack. If the stack has problems, the returned plan is only good for finding further ones, such as
+ * missing secrets. An unexpected error becomes a problem of the stack file, so that the user knows where to look.
  */
 export function checkCluster(stack: string, site: Site, existing: Existing = {}): Checked {
   try {
@@ -151,7 +151,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const draft = draftOf(stack, amendSettings(stack, written, site), site, existing);
   const { config, shared } = draft;
   const machines = planMachines(draft);
-  // If the release is unknown, another one is used to find problems of the add-ons for the same error message.
+  // If the release name is unknown, plan with any release, so that the same error also lists the add-ons' problems.
   const release = shared.releases[config.release] ?? Object.values(shared.releases)[0];
   if (!release) return { problems: locate(draft.problems, file, clusterKey) };
 
@@ -215,8 +215,8 @@ function checkPlan(draft: Draft, plan: ClusterPlan, ofLogins: Decision[], patchR
 }
 
 /**
- * Gives each node in `context.facts` its image. Add-ons can load the kernel modules that extensions need, so this
- * follows their plan.
+ * Gives each node in `context.facts` its image. It runs after the add-ons are planned, because they can load the kernel
+ * modules that extensions need.
  * @returns warnings
  */
 function planImages(draft: Draft, context: PatchContext): string[] {
@@ -264,7 +264,7 @@ function checkNames({ site, config, existing, problems }: Draft, plan: ClusterPl
   return [];
 }
 
-/** Refuses settings that would do harm. @returns those that are tolerated */
+/** Refuses new harmful settings. @returns the harmful settings that the cluster has, or might have, already */
 function checkHazards(draft: Draft, plan: ClusterPlan): Problem[] {
   const ofNewCluster = planningSteps("newClusterProblems").flatMap((find) => find(draft));
   const { refused, tolerated } = splitHazards(hazardsOf(plan, draft.known, ofNewCluster));

@@ -38,11 +38,11 @@ export interface Planning {
   newClusterProblems?: (draft: Draft) => Problem[];
   /** Returns harmful settings; `deployed` is undefined if the state doesn't show which ones the cluster has. */
   hazards?: (plan: ClusterPlan, deployed: MaybeObserved | undefined) => Hazard[];
-  /** Returns the changes that its guards refuse. */
+  /** Returns the changes that the feature's guards refuse. */
   guards?: (plan: ClusterPlan, draft: Draft) => Problem[];
   /** Functions that find the risks that the stack file must fix or accept. */
   decisions?: readonly Finder[];
-  /** Returns the secrets that it needs, which the user sees before or after those of the add-ons. */
+  /** Returns the feature's secrets. Messages list them before or after the add-ons' secrets. */
   secrets?: (plan: ClusterPlan) => { beforeAddons?: Expected[]; afterAddons?: Expected[] };
   /** Returns the keys of secrets that the cluster takes from the stack `shared`, unless it has its own. */
   inheritedKeys?: (config: ClusterConfig, shared: SharedConfig) => string[];
@@ -63,8 +63,8 @@ export interface Chosen {
 }
 
 /**
- * Finds risks that the user must fix or accept in the stack file. It returns nothing once the file does either, or if
- * the cluster is not affected. Until then, the plan must keep what is deployed, because a recovery deploys the plan
+ * Finds risks that the user must fix or accept in the stack file. It returns nothing if the cluster is not affected.
+ * While a risk is neither fixed nor accepted, the plan must keep what is deployed, because a recovery deploys the plan
  * without waiting for the user's choice.
  * @param deployed without nodes for a new cluster; undefined if the state is unknown
  * @param clusters of the site, by stack

@@ -26,7 +26,7 @@ export function expectedSecrets(plan: ClusterPlan): Expected[] {
   ];
 }
 
-/** Omits the add-ons' manifests, because the planned Secrets already list the secret keys that those refer to. */
+/** Omits the add-ons' manifests, because each add-on's `secrets` already lists the keys that they refer to. */
 function withoutManifests(config: ClusterPlan["config"]): object {
   const addons = Object.entries(config.addons).map(([name, addon]) => [
     name,

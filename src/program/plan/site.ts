@@ -17,6 +17,7 @@ export interface Site extends StackFiles {
   isCompared?: boolean;
 }
 
+/** One of the two clusters in a check for conflicts. */
 export interface Side {
   stack: string;
   config: ClusterConfig;
@@ -27,7 +28,7 @@ export interface Side {
 interface NamedRange {
   /** Path of the setting that determines the range, below `orrery:cluster`. */
   path: string;
-  /** Name of its list in the address plan: `podSubnets`. @default it is a part of such a range */
+  /** Name of the range's list in the address plan: `podSubnets`. @default the range is only part of a listed one */
   key?: string;
   /** Purpose: `nodes`, `pods`. */
   what: string;

@@ -4,8 +4,8 @@ import { nodesOf } from "./host-capacity.ts";
 import { rangesOf, type Side } from "./site.ts";
 
 /**
- * Returns the address ranges that a cluster uses. Its subnet can be shared, so the list has the addresses of its nodes
- * and its VIP instead.
+ * Returns the address ranges that a cluster uses. Other clusters can share its node subnet, so the list has the
+ * addresses of its nodes and its VIP instead of that subnet.
  */
 export function addressesIn(side: Side, shared: SharedConfig): ReturnType<typeof rangesOf> {
   const nodes = nodesOf(side.stack, side.config, shared).flatMap(({ addresses }) => addresses);

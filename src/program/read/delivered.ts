@@ -2,7 +2,7 @@ import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 
-/** Returns the objects and Helm releases of the last `up`, or of the last `render`. */
+/** Returns the Kubernetes objects and Helm releases that the last `up` deployed, or that `orrery render` last wrote. */
 export type Delivered = () => readonly Partial<KubernetesObject>[];
 
 export function deliveredIn(deployed: Deployed | undefined): Delivered {

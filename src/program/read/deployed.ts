@@ -21,6 +21,7 @@ export function isEmpty(state: StoredResources): boolean {
   return [...state].every(({ type }) => isOfFamily(type, "pulumi") || type === types.cluster);
 }
 
+/** Returns the `create` script of each local command in a state, by resource name. */
 export function scriptsIn(state: StoredResources): Record<string, string> {
   const commands = state.ofType(types.localCommand);
   return Object.fromEntries(commands.map(({ name, outputs }) => [name, String(outputs.create)]));
@@ -101,7 +102,10 @@ function recordedVms({ state }: Records): VmRecords | undefined {
   return newestVmRecords(holders.map(({ outputs }) => outputs.vmRecords as VmRecords | undefined));
 }
 
-/** Returns how the cluster was created, and how it was repaired since. */
+/**
+ * Returns how far the cluster's bootstrap has come, how many interrupted upgrades the user has reverted, and when an
+ * `up` last began to repair nodes. Most of this is stored in Pulumi command resources.
+ */
 function recordedBootstrap({ own, stack, cluster }: Records): Partial<Deployed> {
   const commands = own.ofType(types.localCommand).filter(({ outputs }) => !settingsIn(outputs));
   const variable = (key: string): string | undefined =>
@@ -123,8 +127,8 @@ function recordedRelease({ stack, cluster }: Records, hasRelease: boolean): Part
   const started = cluster?.release as StartedRelease | undefined;
   const release = hasRelease ? ((stack.release as Deployed["release"]) ?? started) : undefined;
   const canaries = deployedCanaries(cluster?.canaries as Deployed["canaries"], stack.canaries as Deployed["canaries"]);
-  // If the upgrade of the canaries (the nodes that go first) is unfinished, count the cluster as upgrading, because
-  // nodes can run another system than their configurations name.
+  // If the upgrade of the canaries (the nodes that go first) is unfinished, count the cluster as upgrading, because a
+  // node might run another Talos image than its configuration names.
   const unsettled = canaries?.isUnfinished && release && { talos: release.talos, kubernetes: release.kubernetes };
   return {
     release,
@@ -147,7 +151,8 @@ function unfinishedUpgrade(release: Deployed["release"], started?: StartedReleas
 function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deployed> {
   const access = own.outputsOf(types.kubeconfig);
   const talosconfig = cluster?.talosconfig;
-  // After a failed first `up`, take the endpoint from the kubeconfig, because pods can already have tokens for it.
+  // A failed first `up` leaves no stack output, so use the kubeconfig's endpoint. Pods might already have service
+  // account tokens with that endpoint as their issuer.
   const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
   const storedKubeconfig = (): string =>
     withEndpoint(String(access?.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined);

@@ -1,4 +1,4 @@
-/** Reads from a state what should run in its cluster. Changes of the stack file that are not deployed do not count. */
+/** Reads from a state which add-ons and workloads should run in its cluster. Undeployed edits don't count. */
 
 import type { AddonPlan, Workload } from "../../addons/addon.ts";
 import { deliveries, deliveryNamed } from "../../addons/delivery/delivery.ts";

@@ -27,13 +27,13 @@ export class GitHistory {
     this.folder = folder;
   }
 
-  /** Returns what `read` has returned the first time, so that files belong to the same moment as the commands. */
+  /** Calls `read` once for each key and caches the result, so that a file is read only once too, like Git's output. */
   once<T>(key: string, read: () => T): T {
     if (!this.results.has(key)) this.results.set(key, read());
     return this.results.get(key) as T;
   }
 
-  /** Returns undefined without Git, and for a site that only lies inside another repository, such as a home folder. */
+  /** Returns the checked-out commit; undefined without Git, or if the repository doesn't track the stack files. */
   async head(): Promise<SiteCommit | undefined> {
     if (!hasRepository(this.folder)) return undefined;
     const [tracked, [commit], base, uncommitted] = await Promise.all([
@@ -70,7 +70,9 @@ export class GitHistory {
     return { folder, id, isShallow: shallow === "true", isDetached: branch === "HEAD" };
   }
 
-  /** Returns the newest commits of the remotes' default branches, or of the local one if there is no such remote. */
+  /**
+   * Returns the newest commits of the remotes' default branches, or of the local default branch if no remote has one.
+   */
   async defaultBranches(): Promise<string[]> {
     for (const place of ["refs/remotes/*", "refs/heads"]) {
       const names = ["HEAD", "main", "master"].map((name) => `${place}/${name}`);

@@ -15,8 +15,8 @@ import type { ConnectedGroup } from "../proxmox-groups.ts";
 /**
  * Reads all VMs and containers from Proxmox VE, one group of hosts (with one API endpoint) at a time. Pulumi's provider
  * can take over an existing VM when it creates one with the same ID, so the IDs must be known first.
- * @param nodes the deployed nodes. Their VMs are assumed to exist if their endpoint is down. @default all endpoints
- * must answer
+ * @param nodes the deployed nodes. If a group's endpoint is down, its nodes' VMs are assumed to exist. @default all
+ * endpoints must answer
  * @throws pulumi.RunError with the provider's message if Proxmox is not available
  */
 export async function listGuests(groups: readonly ConnectedGroup[], nodes?: Deployed["nodes"]): Promise<Guest[]> {
@@ -44,7 +44,7 @@ export async function listGuests(groups: readonly ConnectedGroup[], nodes?: Depl
 /**
  * Returns a warning if a guest of another group is a running copy of a node, such as one on a lost host that has
  * returned.
- * @throws pulumi.RunError if the node's VM was moved there, because it would count as deleted
+ * @throws pulumi.RunError if the node's VM was moved to that group, because the VM would otherwise count as deleted
  */
 export function checkCopy(other: Guest, deployed: readonly Guest[], guests: readonly Guest[]): string | undefined {
   const node = deployed.find(({ vmId, name }) => vmId === other.vmId && name === other.name);
@@ -59,7 +59,7 @@ export function checkCopy(other: Guest, deployed: readonly Guest[], guests: read
   return `VM ${vmId} on ${other.host} has the ID and the name of ${name} on ${host}; if it is a copy, stop it, because both have the same addresses`;
 }
 
-/** Marks the guests that are proven to be the VMs of nodes. @param seen undefined if Proxmox VE does not answer */
+/** Sets `node` on each guest that is proven to be a node's VM. @param seen undefined if Proxmox VE does not answer */
 export function withNodes(guests: readonly Guest[], claims: readonly VmClaim[], seen?: IdentifiedVms): Guest[] {
   return guests.map((guest) => {
     const { vmId, host } = guest;
@@ -95,10 +95,7 @@ async function guestsOf({ provider }: ConnectedGroup, deployed: Guest[]): Promis
   }
 }
 
-/**
- * Returns the deployed VMs that can still exist although Proxmox VE lists no guest, because the credentials lack
- * `VM.Audit`.
- */
+/** Returns the deployed VMs that might exist unlisted, because credentials without `VM.Audit` see no guests. */
 export async function hiddenVms(api: Pick<ProxmoxApi, "call">, deployed: Pick<Deployed, "nodes">): Promise<Guest[]> {
   const found = vmsOf(deployed).map(async (vm) =>
     (await hiddenGuestReason(clientOf(api, vm.host), vm.vmId)) === undefined ? [] : [vm],

@@ -12,8 +12,10 @@ import { subnetWith } from "../plan/guards/network/address-changes.ts";
 import { planAddresses } from "../plan/network/addresses.ts";
 
 /**
- * Asks bare-metal machines where they run, if they have a `maintenanceAddress`, are outside the planned subnets, or
- * their move was interrupted.
+ * Finds the address at which each bare-metal machine answers now, which can differ from the one in the state:
+ * - its new address, if an `up` was interrupted while it changed the address (`hasMoved`)
+ * - its `maintenanceAddress`, although it has a configuration (`foundAt`)
+ * - none, if its old address is outside the planned subnets and no Talos answers there (`isReset`)
  */
 export async function withLocatedMachines(deployed: Observed, stack: string, files: StackFiles): Promise<Located> {
   const config = files.clusters[stack];

@@ -10,7 +10,7 @@ import type { AddonWithObjects } from "../../operations/pending-settings/idle-ad
 import { expectedPlatform } from "./expected-platform.ts";
 import { type RemainingRequest, readingOfFeatures } from "./reading.ts";
 
-/** Checks a cluster, its add-ons and the clusters that it manages. Never throws. */
+/** Returns such settings for a cluster, its add-ons and the clusters that it manages. Never throws. */
 export async function readRemaining(request: RemainingRequest): Promise<Remaining[]> {
   const { plan, deployed, ...options } = request;
   const addons = deployed
@@ -35,8 +35,8 @@ export async function readRemaining(request: RemainingRequest): Promise<Remainin
 }
 
 /**
- * Returns the planned add-ons with their checks. Their values are only included without `deployed`, which means that an
- * `up` has just deployed them.
+ * Returns the planned add-ons with their checks. The add-ons' Helm values are only included if `deployed` is undefined,
+ * which means that an `up` has just deployed this plan.
  */
 export function addonsToCheck(addons: readonly AddonPlan[] | undefined, deployed: Deployed | undefined): Checked {
   return withChecks(

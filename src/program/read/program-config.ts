@@ -15,7 +15,7 @@ export const placeholderStart = "mocked-";
 
 /**
  * Secrets are not decrypted, and get a placeholder. Environments of Pulumi ESC are not opened.
- * @param project name under which the program runs. It also gets the keys of the project in `Pulumi.yaml`
+ * @param project project name under which the program runs. It inherits the keys of the project in `Pulumi.yaml`
  */
 export function programConfig(folder: string, stack: string, project: string): ProgramConfig {
   const { content } = readYaml(readYamlFile(join(folder, "Pulumi.yaml")).text ?? "");

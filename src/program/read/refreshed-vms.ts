@@ -11,8 +11,8 @@ import { optionsIn, sizeGiBIn } from "../../proxmox/vms/manual-settings.ts";
 import type { VmConfig } from "../../proxmox/vms/vm-control.ts";
 
 /**
- * Updates the nodes from the live configuration of their own VMs, as a refresh would.
- * It skips a VM that cannot be read, because the refresh itself reports that.
+ * Updates each node from the live configuration of its VM, as a refresh would, if that VM is proven to be ours. It
+ * skips a VM that cannot be read, because the refresh itself reports that.
  */
 export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]): Observed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {

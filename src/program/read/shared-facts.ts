@@ -31,7 +31,7 @@ export function sharedReference(): pulumi.StackReference {
 
 /**
  * Returns secret outputs of the stack `shared` by their keys; undefined for those that it lacks.
- * @param isPlanned whether this is a preview that follows one of `shared`, which can add them
+ * @param isPlanned whether `shared` was only previewed before this preview. A missing secret then gets a placeholder
  */
 export async function readSharedSecrets(
   reference: pulumi.StackReference,
@@ -48,7 +48,7 @@ export async function readSharedSecrets(
 /**
  * Reads the outputs of the stack `shared` as plain values, so that names and counts are known in a preview.
  * @param whileMissing result if the stack has not been deployed
- * @throws pulumi.RunError if the stack has not been deployed
+ * @throws pulumi.RunError if the stack has not been deployed, and there is no `whileMissing`
  */
 export async function readShared(
   whileMissing?: SharedFacts,

@@ -6,8 +6,8 @@ import { problemsOfOthers } from "../plan/plan.ts";
 import { refusedReleases } from "./refused-releases.ts";
 
 /**
- * Warns about clusters whose stack files no longer match `shared`.
- * The stack can be deployed before the clusters' files are adapted to it, but their next `up` would fail.
+ * Warns about clusters whose stack files no longer match `shared`. It doesn't refuse, so that the user can deploy
+ * `shared` first and edit those files before the clusters' next `up`.
  */
 export async function warnOfClusters(files: StackFiles, state: StoredResources): Promise<void> {
   const problems = problemsOfOthers([], files).map(describe);

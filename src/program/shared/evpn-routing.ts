@@ -5,8 +5,8 @@ import type { ProxmoxApi } from "../../proxmox/api.ts";
 type Settings = Pick<SharedConfig, "sdn" | "proxmox">;
 
 /**
- * Returns the peers of the EVPN controller: `sdn.peers`, or else one address of each host. Proxmox VE would make a
- * host's second address its own neighbor, which FRR rejects.
+ * Returns the peers of the EVPN controller: `sdn.peers`, or else one address of each host. With two addresses of one
+ * host, Proxmox VE would make that host a BGP neighbor of itself, which FRR rejects.
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN/Controllers/EvpnPlugin.pm, Frr.pm (`apply`).
  * @param deployed the controller's current peers, which are kept because the tunnels can use any of them
  */

@@ -36,6 +36,7 @@ export function clusterFirewall(config: SharedConfig, context: ApiContext, { suf
   if (settings.isEnabled || dependsOn.length > 0) resources.add(name, settings, { dependsOn });
 }
 
+/** Returns the API requests that enable the firewall, or that undo Orrery's changes if it is no longer wanted. */
 export async function planFirewall(
   requests: FirewallRequests,
   wanted: Settings | undefined,
@@ -53,8 +54,8 @@ export async function planFirewall(
 }
 
 /**
- * Refuses to enable the firewall if that would activate the rules of other owners. A guest's firewall drops all
- * connections by default, while a host's rules only refuse what they name.
+ * Refuses to enable the firewall if that would activate rules that aren't Orrery's. Any guest with an enabled firewall
+ * counts, because it drops connections by default. A host only counts if one of its rules can refuse traffic.
  */
 function withDormantRules(plan: ChangePlan, { guests, others, unknown }: DormantRules): ChangePlan {
   const enabling = "enabling the firewall of the data center";

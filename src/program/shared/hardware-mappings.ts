@@ -5,8 +5,8 @@ import type { GroupProvider } from "../../proxmox/group-providers.ts";
 
 /** Creates resource mappings: names for devices of the hosts, so that VMs can use them without root's password. */
 export function hardwareMappings({ proxmox }: SharedConfig, { hosts, suffix, provider }: GroupProvider): void {
-  // After a failed creation, the comment distinguishes Orrery's mapping from an administrator's. Its changes are
-  // ignored, because mappings that are already deployed can lack it.
+  // After a failed creation, this comment tells Orrery's mapping from an administrator's. Changes of the comment are
+  // ignored, because mappings that are already deployed might not have it.
   const comment = "created by Orrery";
   const opts = { provider, ignoreChanges: ["comment"] };
   const inGroup = <T extends { host: string }>(mappings: Record<string, T[]>) =>

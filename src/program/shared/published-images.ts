@@ -22,6 +22,7 @@ export function publishedImages(
   );
 }
 
+/** Returns the image of each release, with its installer pinned to a digest. Without `records`, nothing is pinned. */
 export async function pinnedImages(
   config: SharedConfig,
   published: readonly PublishedImage[],

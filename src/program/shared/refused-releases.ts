@@ -15,7 +15,7 @@ import { readStateOf } from "../read/read-state.ts";
 
 /**
  * Returns a warning about downgrades and skipped versions; undefined without any. Only reads the states of clusters
- * whose release changes. Those can be encrypted with another key, and are skipped then.
+ * whose release changes. A state that can't be read, for example because it is encrypted with another key, is skipped.
  * @param state of the stack `shared`
  */
 export async function refusedReleases(

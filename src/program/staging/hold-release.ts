@@ -70,9 +70,7 @@ export async function holdRelease(
   return { published: withKept, reason, wait };
 }
 
-/**
- * Returns whether an interrupted run has begun with this release. It then continues, even if staging is unhealthy now.
- */
+/** Returns whether an interrupted run has begun the upgrade to `next`, which then continues even if staging fails. */
 function hasBegun(next: Release, current: ReleaseRecord, upgradingTo: Versions | undefined): boolean {
   // An interrupted first `up` has stored no boot image (`published`), and `current` has the versions that it began
   // with.

@@ -11,7 +11,7 @@ import type { Deployed, PublishedImage, SharedFacts } from "../../model/facts.ts
 /** A release, with its name, its boot image (`published`), and the time since which the cluster runs it. */
 export type ReleaseRecord = NonNullable<Deployed["release"]>;
 
-/** Compares the content, so a renamed release is the same. */
+/** Compares the versions and settings of two releases, and ignores their names. */
 export function isSameRelease(record: ReleaseRecord | undefined, release: Release): boolean {
   return record !== undefined && isDeepStrictEqual(comparable(record), comparable(release));
 }

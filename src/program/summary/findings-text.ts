@@ -16,7 +16,10 @@ export function findingLines(stack: Plan): string[] {
   ];
 }
 
-/** Returns the warnings of a stack that no finding and no earlier stack shows. The first stack names the others. */
+/**
+ * Returns a stack's warnings, except those that repeat a finding. A warning that several stacks share only appears
+ * under the first, followed by the names of the others.
+ */
 export function warningLines(stack: Plan, all: Plan[]): string[] {
   return ownWarnings(stack).flatMap((text) => {
     const [first, ...others] = all.filter((each) => each.warnings.includes(text) && !isFinding(text, each));

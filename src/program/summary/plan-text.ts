@@ -60,7 +60,7 @@ function upgradeSteps(stack: Plan): string[] {
   return lines.filter((line) => !refused.some((problem) => line.endsWith(problem))).map((line) => `  ${line}`);
 }
 
-/** Returns the changes without the reasons for their refusal, which follow them. */
+/** Returns the changes without the reasons for their refusal, because the findings below show those. */
 function withoutRefusals(stack: Plan): Plan["changes"] {
   return stack.changes.map((change) => {
     const { what, impact, detail = "" } = stack[reported]?.changes.get(change.urn) ?? {};

@@ -1,4 +1,7 @@
-/** Finds the steps of a preview from inside the program, which does not get the events of the engine. */
+/**
+ * Finds the resources that a plain `pulumi preview` creates, updates, replaces or deletes, for the closing summary. The
+ * program gets no events from the engine, so it watches its own registrations and hooks instead.
+ */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../addons/delivery/object-names.ts";
@@ -52,7 +55,7 @@ export class PlannedSteps {
 
   /**
    * Finds the resources that the preview deletes, by comparing the state with the registered ones. Hooks can't tell,
-   * because a deletion only calls those that an earlier `up` has stored. Must be called when all resources are
+   * because a deletion only calls the hooks that an earlier `up` has stored. Must be called when all resources are
    * registered.
    */
   findRemoved(state: StoredResources): void {
@@ -70,7 +73,7 @@ export class PlannedSteps {
     );
   }
 
-  /** @param deletions URNs for which the engine has called a hook */
+  /** Returns all changes of the preview. @param deletions URNs for which the engine has called a delete hook */
   changes(deletions: ReadonlySet<string>): Change[] {
     const seen = new Set([...deletions].map(keyOfUrn));
     const canBeDeleted = (urn: string): boolean => (isOfNode(urn) ? seen : this.stored).has(keyOfUrn(urn));

@@ -1,5 +1,6 @@
 /**
- * Finds the rules that refer to a security group. Proxmox VE deletes a group that is in use, and then treats it as empty.
+ * Finds the rules that refer to a security group. Proxmox VE allows deleting a group that is in use, and those rules
+ * then match nothing.
  * Source: github.com/proxmox/pve-firewall: src/PVE/API2/Firewall/Rules.pm (`delete_security_group`),
  * src/PVE/Firewall.pm (`generate_group_rules`).
  */
@@ -14,8 +15,8 @@ import type { Rule } from "./rules.ts";
 const parallelReads = 8;
 
 /**
- * Returns who uses a group: `VM 200 "nas"`. Hosts only count if they are online and the token can read their rules,
- * which the roles that Orrery creates for its tokens do not allow.
+ * Returns who uses a group: `VM 200 "nas"`. A host is skipped if it is offline, or if the token may not read its rules.
+ * Tokens with the roles that Orrery creates may not.
  * @param api of one Proxmox cluster
  * @param isOwn returns whether Orrery deletes a guest's rule together with the group
  */

@@ -38,8 +38,8 @@ export class RuleRequests {
   }
 
   /**
-   * Adds a rule. Proxmox VE inserts it first, so it is disabled until it has moved. An interrupted run can have left it
-   * disabled.
+   * Adds a rule. Proxmox VE inserts new rules at the top, so the rule is created disabled, moved, and then enabled. If
+   * an interrupted run has already created it, only the last two steps run.
    * @param neighbors the rule comes after the last of these that is enabled. @default after all rules
    */
   async add(rule: Rule, neighbors: readonly Rule[] = []): Promise<void> {

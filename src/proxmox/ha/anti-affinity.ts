@@ -1,7 +1,8 @@
 /**
- * Disables the HA anti-affinity rule of a cluster's control plane nodes while they migrate. Proxmox VE refuses a
- * migration to the host of another member, and a node affinity rule with fewer hosts than this rule has members. This
- * file uses the API, because the Pulumi provider can disable a rule, but not enable it again.
+ * Disables the HA anti-affinity rule of a cluster's control plane nodes while they migrate. While the rule is enabled,
+ * Proxmox VE refuses to migrate a member to another member's host. It also refuses a node affinity rule that has fewer
+ * hosts than this rule has members. This file uses the API, because the Pulumi provider can disable a rule, but not
+ * enable it again.
  * Source: github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/API2/HA/Rules.pm (`update_rule`), src/PVE/HA/Config.pm
  * (`get_resource_motion_info`), src/PVE/HA/Rules.pm (`check_negative_resource_affinity_node_affinity_consistency`).
  */
@@ -51,6 +52,7 @@ export class ApartRule {
     this.path = `/cluster/ha/rules/${apartRuleName(cluster)}`;
   }
 
+  /** Suspends the rule if the VM is a member, and another member runs on the host `target`. */
   async allowMove(vmId: number, target: string): Promise<void> {
     const members = await this.enforced();
     if (!members.includes(`vm:${vmId}`)) return;
@@ -68,7 +70,7 @@ export class ApartRule {
     return Boolean((await this.read())?.disable);
   }
 
-  /** Enforces a suspended rule for its new members. */
+  /** Enables the rule again if it is suspended, and sets its members. */
   async resume(members: readonly NodePlan[]): Promise<void> {
     if (!(await this.isSuspended())) return;
     await this.api.call("PUT", this.path, { type, resources: members.map(idOf).join(), delete: "disable" });

@@ -25,7 +25,8 @@ export class HaMembership {
   }
 
   /**
-   * Must be called before a move. Returns the function that must be called after it, even if the move has failed.
+   * Saves a stopped VM's HA rules and `failback` before its migration. Returns the function that restores them, which
+   * must be called even if the migration fails.
    * @throws Error if the VM or its rules cannot be read
    */
   async keep(vmId: number, host?: string): Promise<() => Promise<void>> {

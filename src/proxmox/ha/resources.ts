@@ -29,7 +29,10 @@ interface HaRule {
 
 const managerSeconds = 120;
 
-/** Returns the rules for the nodes with `ha`. Proxmox VE refuses to keep more VMs apart than there are hosts, or only one. */
+/**
+ * Returns the rules for the nodes with `ha`. Each pool prefers its hosts, and control plane nodes are kept apart. That
+ * last rule has one node for each host, because Proxmox VE refuses more members than hosts.
+ */
 export function haRules({ facts, config, shared }: Pick<MachineContext, "facts" | "config" | "shared">): HaRule[] {
   const managed = facts.nodes.filter(isManaged);
   const pools = Map.groupBy(managed, ({ role, pool }) => (role === "controlplane" ? "" : pool));
@@ -42,10 +45,7 @@ export function haRules({ facts, config, shared }: Pick<MachineContext, "facts" 
   return [...ofPools, ...(apart.length > 0 ? [{ name: apartRuleName(facts.name), nodes: apart }] : [])];
 }
 
-/**
- * @param machines VMs by node name
- * @returns the rules
- */
+/** Registers an HA resource for each node with `ha`, and returns the rules. @param machines VMs by node name */
 export function createHighAvailability(
   context: MachineContext,
   machines: ReadonlyMap<string, pulumi.Resource>,
@@ -99,7 +99,7 @@ export function createHighAvailability(
   return createRules(context, resources, { api, comment, adopt, parent });
 }
 
-/** The rule that keeps control planes apart comes last, because it must fit the hosts that they prefer. */
+/** Creates the anti-affinity rule last, because Proxmox VE checks it against the hosts in the node affinity rules. */
 function createRules(
   context: MachineContext,
   resources: ReadonlyMap<NodePlan, pulumi.Resource>,
@@ -111,7 +111,7 @@ function createRules(
   const wait = new pulumi.ResourceHook(`${cluster}-ha-manager`, () => waitForManager(api));
   const rules: pulumi.Resource[] = [];
   for (const { name, nodes, hosts } of haRules(context)) {
-    // A preference without priorities, so that `up` can move a VM to another host before the rule changes.
+    // The hosts are only a preference, all with the same priority, so that `up` can move a VM before the rule changes.
     const kind = hosts
       ? { type: "node-affinity", nodes: Object.fromEntries(hosts.map((host) => [host, 1])) }
       : { type: "resource-affinity", affinity: "negative" };

@@ -1,7 +1,7 @@
 /**
  * Keeps an update of an HA resource from starting or stopping its VM. The resource has a requested state, which Proxmox
- * VE changes whenever its VM is started or shut down. The provider sends it with every update, and with `ignoreChanges`
- * it sends the stored one. The manager then starts or stops the VM.
+ * VE changes whenever its VM is started or shut down. The provider sends a requested state with every update: with
+ * `ignoreChanges`, the possibly outdated one in the Pulumi state. The HA manager then starts or stops the VM to match.
  * Sources: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/cluster/ha/model_haresource.go
  * (`toRequestBase`); github.com/pulumi/pulumi-terraform-bridge, pkg/pf/tfbridge/provider_update.go.
  */

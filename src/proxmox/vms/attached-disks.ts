@@ -17,16 +17,16 @@ export interface AttachedDisk {
 /**
  * Options that identify a disk as attached by the Pulumi provider: it writes these default values, which the web
  * interface and `qm` leave out. A migration, a restore, a move and a resize keep a disk's options, and a detached disk
- * loses them. A transform or an edit in the web interface can change some. A serial number would survive in the same
- * way, but older disks have none, and before machine version 10 it replaces the name in /dev/disk/by-id by which users
- * select a disk.
+ * loses them. A transform or an edit in the web interface can change some. Orrery doesn't mark disks with a serial
+ * number instead: older disks have none, and before machine version 10, a serial number changes the name in
+ * /dev/disk/by-id by which users select a disk.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmox/nodes/vms/custom_storage_device.go
  * (`EncodeOptions`); github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`clone_disk`,
  * `vm_migrate_alloc_nbd_disks`, `restore_update_config_line`), src/PVE/QemuServer/DriveDevice.pm (`device_id`).
  */
 const providerOptions = Object.entries({ aio: "io_uring", backup: "1", cache: "none", iothread: "0", replicate: "1" });
 
-/** Leaves out CD drives, and the volumes of pods, which leave the VM with the drain of their node. */
+/** Returns a VM's disks, without CD drives, and without pod volumes, which are detached when the node is drained. */
 export function attachedDisks(config: VmConfig): AttachedDisk[] {
   const names = Object.keys(config).filter((name) => /^(ide|sata|scsi|virtio)\d+$/.test(name));
   return names.sort().flatMap((name) => {

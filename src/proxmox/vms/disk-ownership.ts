@@ -19,7 +19,10 @@ export function describedDisks(vm: VmValues | undefined): RecordedDisk[] {
   return disksOf(vm).map((disk) => ({ interface: disk.interface, storage: disk.datastoreId, sizeGiB: disk.size }));
 }
 
-/** @param own as in the VM's record. An entry without a volume matches by its storage instead */
+/**
+ * Returns whether a disk is the one that the record has on its interface. It is if it has the options that the provider
+ * writes. Without them, its volume name (or its storage, if no name is recorded) and its size must match.
+ */
 export function isOwnDisk(disk: AttachedDisk, own: readonly RecordedDisk[]): boolean {
   const known = at(own, disk);
   if (!known || !disk.storage) return false;
@@ -51,7 +54,10 @@ export interface DiskEvidence {
   isImported: boolean;
 }
 
-/** Returns the disks for the next record of a VM: the recorded ones, and those that the stack file describes. */
+/**
+ * Returns the disks for a VM's next record: the attached disks that are proven to be ours, the recorded disks that
+ * might be detached or exchanged, and the planned disks that don't exist yet.
+ */
 export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecord {
   const { stored, isImported } = evidence;
   const attached = attachedDisks(config);
@@ -77,9 +83,7 @@ export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecor
   return { disks: [...own, ...unproven, ...coming], ...leftByMoves(config, before, own) };
 }
 
-/**
- * Removes a user's disk from the record. It can have got there if a migration gave it the name of one of our volumes.
- */
+/** Removes a user's disk that was recorded by mistake, because a migration gave it the name of one of our volumes. */
 function withoutMistakes(
   attached: readonly AttachedDisk[],
   { before, wanted, stored }: DiskEvidence,
@@ -104,7 +108,8 @@ function isProven(disk: AttachedDisk, config: VmConfig, { before, wanted, stored
 }
 
 /**
- * Returns where Orrery has last put a disk that was moved or enlarged by hand, until the stack file has the new values.
+ * Returns the storage and size that Orrery last gave a disk that was since moved or enlarged by hand; undefined once
+ * the stack file has the new values.
  */
 function plannedPlace(former: DiskPlace, now: DiskPlace, wanted: DiskPlace | undefined): DiskPlace | undefined {
   const storage = wanted?.storage === now.storage ? now.storage : former.storage;
@@ -131,7 +136,7 @@ function leftByMoves(config: VmConfig, before: DiskRecord | undefined, own: read
 /** The EFI disk, the TPM state and the cloud-init drive are at most this large. */
 export const firmwareBytes = 4 * 1024 ** 2;
 
-/** Returns whether an unused volume is the source of a move. Another disk can have got its name, so the size must fit too. */
+/** Returns whether an unused volume is the source of a move. Names are reused, so the size must fit too. */
 export function isLeftByMove(volume: string, bytes: number, { spareVolumes, formerSizesGiB }: DiskRecord): boolean {
   if (bytes <= firmwareBytes) return true;
   return spareVolumes?.includes(volume) === true && formerSizesGiB?.includes(Math.floor(bytes / 1024 ** 3)) === true;

@@ -1,8 +1,8 @@
 /**
- * Tells the devices that Orrery has given a VM, apart from disks, from those that were added by hand. Orrery lists its
- * own in the VM's record (`VmRecord`) in the state. If the inputs differ from the state in one kind of device, the
- * Pulumi provider overwrites or deletes all devices of that kind. It never deletes a random number generator or an EFI
- * disk. Pure functions.
+ * Finds the PCI, USB and other devices that were added to a VM by hand, so that an update doesn't remove them. Orrery
+ * lists its own devices in the VM's record (`VmRecord`) in the state. If the inputs differ from the state in one kind
+ * of device, the Pulumi provider overwrites or deletes all devices of that kind. It never deletes a random number
+ * generator or an EFI disk. Pure functions.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`, `vmReadCustom`,
  * `getUSBInfo`).
  */
@@ -115,8 +115,8 @@ export function kindsToKeep(
 }
 
 /**
- * Returns whether the state only lacks devices in slots that the provider writes but never reads. It would write them
- * again in every run, and restart the VM.
+ * Returns whether the state only lacks devices in slots that the provider writes but never reads. The provider would
+ * otherwise write them again in every run, and restart the VM.
  */
 function onlyLacksUnread(kind: DeviceKind, config: VmConfig | undefined, stored: VmValues, wanted: VmValues): boolean {
   const { input, slots, writtenSlots } = kind;

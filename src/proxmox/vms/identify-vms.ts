@@ -13,7 +13,8 @@ import { type IdentifiedVms, ownershipOf, type VmClaim } from "./vm-ownership.ts
 import { uuidIn } from "./vm-uuid.ts";
 
 /**
- * Reads the VMs at the claimed IDs. It only reads all other VMs if one of ours is missing, which can have another ID.
+ * Reads the VMs at the claimed IDs. If one of ours is missing, it also reads all other VMs, because ours might have
+ * been restored under another ID.
  * @param listed the hosts and guests, if the caller has them. @default they are read from Proxmox VE
  * @throws Error if no endpoint can be read
  */

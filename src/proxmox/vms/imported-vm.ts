@@ -21,9 +21,9 @@ const keptHardware = [
 
 /**
  * Returns the arguments of an imported VM, and in `ignoreChanges` the inputs that keep their stored values. The
- * provider cannot keep two settings unset: it would choose another SCSI controller, and refuses the empty system type
- * that it reads. So they get the values that Proxmox VE uses without them. Source:
- * pve.proxmox.com/pve-docs/qm.conf.5.html (`scsihw`, `ostype`).
+ * provider cannot leave the SCSI controller or the OS type unset: it would choose another controller, and it rejects an
+ * empty OS type. If they are unset, both therefore get Proxmox VE's default value.
+ * Source: pve.proxmox.com/pve-docs/qm.conf.5.html (`scsihw`, `ostype`).
  */
 export function importedArguments(planned: VmLegacyArgs, before: DeployedNode = {}) {
   const unset: Partial<VmLegacyArgs> = {

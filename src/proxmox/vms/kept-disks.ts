@@ -3,8 +3,8 @@ import type { DeployedNode, SmallVolumes, VmPlan } from "../../model/facts.ts";
 import { at } from "./disk-ownership.ts";
 
 /**
- * Returns the planned disks with the manual moves and resizes applied. If the stack file requests a smaller disk or a
- * storage other than the old and the present one, that request is kept.
+ * Returns the planned disks with the manual moves and resizes applied. The stack file still wins if it now names
+ * another storage than before, or a smaller size than before.
  */
 export function keptDisks(planned: VmPlan["disks"], { disks, formerDisks }: DeployedNode = {}): VmPlan["disks"] {
   return planned.map((disk) => {

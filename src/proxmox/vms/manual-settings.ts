@@ -1,6 +1,6 @@
 /**
- * Finds settings of an administrator that an update would revert. The program ignores them, but the provider sends the CPU,
- * the memory and each disk as a whole, with the stored values of what is ignored.
+ * Finds VM settings that an administrator has changed by hand, and that an update would revert. They are in
+ * `ignoreChanges`, but the provider sends the CPU, the memory and each disk as a whole, with the values from the state.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`), disk/disk.go.
  */
 
@@ -74,7 +74,7 @@ function speedSettings(config: VmConfig, { disks = [] }: Vm): Setting[] {
   });
 }
 
-/** @param first name of the option that can lack its name */
+/** Parses Proxmox VE's `key=value,...` format. @param first key for a value that has none, such as a disk's `file` */
 export function optionsIn(text: string, first: string): Record<string, string | undefined> {
   return Object.fromEntries(text.split(",").map((part) => (part.includes("=") ? part.split("=") : [first, part])));
 }

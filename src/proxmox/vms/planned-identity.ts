@@ -1,6 +1,6 @@
 /**
- * Recognizes a VM by the MAC address or the tags that follow from the stack file. This proves that a VM is ours as long
- * as Orrery has not stored its UUID in the state. Pure functions.
+ * Recognizes a VM by the MAC address or the tags that follow from the stack file. Orrery uses this as the proof that a
+ * VM is ours until it has stored the VM's UUID in the state. Pure functions.
  */
 import { tagPrefixes } from "../../model/machine-groups.ts";
 import { clusterInDescription } from "./vm-arguments.ts";
@@ -55,9 +55,9 @@ function isTemplate({ template }: VmConfig): boolean {
 }
 
 /**
- * Returns whether a template's tags spell its name. This also works for a template that an upgrade deletes, which is no
- * longer planned. Apart from the owner's tag, the name consists of the tags: the image, and then the firewall and the
- * host if it has them.
+ * Returns whether a template's tags spell its name. The name is its tags joined with dashes, without the owner's tag:
+ * the image, then any firewall tag and host tag. This needs no plan, so it also recognizes an old template that an
+ * upgrade deletes.
  */
 function hasTemplateTags(name: string, tags: readonly string[]): boolean {
   const others = tags.filter((tag) => !ownerTag.test(tag));

@@ -31,8 +31,8 @@ function hasGuestAgent(release: Release, image?: NodeImage): boolean {
 }
 
 /**
- * Returns the arguments for a node's VM. It boots the ISO while its disk is empty, with static addresses from
- * cloud-init, so that it is available before Talos is configured, without DHCP or a guest agent.
+ * Returns the arguments for a node's VM. The VM boots the ISO while its disk is empty. It gets static addresses from
+ * cloud-init, so that it is reachable before Talos is configured, without DHCP or a guest agent.
  */
 export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan): VmLegacyArgs {
   const { facts, config, shared, image } = context;
@@ -80,8 +80,9 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     initialization: {
       interface: "ide2",
       datastoreId: small.cloudInit,
-      // The provider would create a moved drive with its stored format, and only raw suits every storage. A block volume
-      // reports no format, so a permanent value would restart the VM in every run.
+      // When this drive moves to another storage, the provider recreates it in its stored format, and only raw suits
+      // every storage. Set the format only for the move: a block volume reports none, so the VM would restart in every
+      // run.
       ...(drive && drive.format !== "raw" && drive.storage !== small.cloudInit ? { fileFormat: "raw" } : {}),
       ipConfigs: [ipConfig(context, node)],
     },
@@ -111,9 +112,9 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     migrate: true,
     // Talos ignores a shutdown request without an agent. A removed node has already been drained.
     stopOnDestroy: true,
-    // The deletion of a new VM keeps volumes that only have its ID. An existing VM is not updated just for this option:
-    // an update reads its manual changes, which the next update reverts with a restart. For such a VM, `VmDeletions`
-    // looks for these volumes instead.
+    // Keep volumes that have the VM's ID but aren't attached when the VM is deleted. Don't update an existing VM just
+    // to set this, because that update would store its manual changes, and the next one would revert them with a
+    // restart. `VmDeletions` checks such a VM for these volumes instead.
     ...(before?.vmId === undefined || before.keepsUnreferenced || vm.vmId === volumeOwnerId
       ? { deleteUnreferencedDisksOnDestroy: false }
       : {}),
@@ -121,9 +122,9 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
 }
 
 /**
- * Uses mappings for the host's devices, because other methods require the root password. The provider hides the firmware
- * of PCI devices by default, but drivers for AMD GPUs need it.
- * @param withoutFirmware devices of the existing VM, which would restart if this changed
+ * Uses mappings for the host's devices, because other methods require the root password. The provider hides the
+ * firmware of PCI devices by default, but drivers for AMD GPUs need it.
+ * @param withoutFirmware mappings that the deployed VM has with hidden firmware. They stay so, to avoid a restart
  */
 export function hostDevices(
   { gpu, settings }: NodePlan,

@@ -77,9 +77,9 @@ export function mtuOf(name: unknown, interfaces: readonly HostInterface[]): numb
 export const emptied = { bootOrders: ["ide0"], started: false, timeoutShutdownVm: 60 };
 
 /**
- * Returns whether the VM in the state has the settings {@link emptied}. Their timeout is the marker, because only this
- * program can set it, and a refresh keeps it: a VM that an administrator has stopped, or that boots from another
- * device, keeps its system disk.
+ * Returns whether the VM in the state has the settings {@link emptied}. The shutdown timeout serves as the marker,
+ * because only this program can set it, and a refresh keeps it. So a VM that an administrator has stopped, or that
+ * boots from another device, keeps its system disk.
  */
 export function isEmptied({ started, timeoutShutdownVm }: Record<string, unknown>): boolean {
   return started === false && timeoutShutdownVm === emptied.timeoutShutdownVm;
@@ -149,8 +149,8 @@ function hardwareOf({ cpu, memory, hostpcis, usbs }: Device = {}) {
 }
 
 /**
- * Removes the engine's lists of properties with default values, values that the provider treats as missing, and formats,
- * which it keeps when they leave the inputs.
+ * Removes what the provider doesn't count as a change: Pulumi's `__defaults` lists, zero, false and empty values, and
+ * `fileFormat`, which keeps its value when it leaves the inputs.
  */
 function withoutDefaults(value: unknown): unknown {
   const skipped = ["__defaults", "fileFormat"];

@@ -102,7 +102,10 @@ export class VmControl {
     return (await this.api.call<{ cpuinfo?: { model?: string } }>("GET", `/nodes/${host}/status`)).cpuinfo?.model;
   }
 
-  /** @param staysOff whether the VM must no longer start at boot, because its host can reboot several times */
+  /**
+   * Marks a VM as affected by the maintenance of `host`.
+   * @param staysOff whether to disable its start at boot too, because the host might reboot several times
+   */
   markMaintenance(vm: VmAddress, host: string, staysOff: boolean): Promise<void> {
     return this.change(vm, ({ onboot }) =>
       staysOff && Number(onboot)
@@ -165,8 +168,8 @@ export class VmControl {
   }
 
   /**
-   * Returns whether a shutdown uses the power button if the guest agent does not run. Before Proxmox VE 8.4, it can
-   * wait for the agent until its timeout.
+   * Returns whether a shutdown uses the power button if the guest agent does not run. Before Proxmox VE 8.4, the
+   * shutdown can wait for the agent until its timeout.
    */
   async detectsStoppedAgent(host: string): Promise<boolean> {
     const { release } = await clientOf(this.api, host).call<{ release: string }>("GET", "/version");
@@ -195,8 +198,9 @@ export class VmControl {
   }
 
   /**
-   * After failed starts, the manager for high availability accepts no request for a VM until it is disabled, which stops
-   * one that runs. The next start enables it. Source: github.com/proxmox/pve-ha-manager: src/PVE/HA/Manager.pm.
+   * Disables a VM's HA resource if it is in the state `error`, in which the HA manager accepts no other request. This
+   * stops the VM if it runs. The next start enables the resource again. Source: github.com/proxmox/pve-ha-manager:
+   * src/PVE/HA/Manager.pm.
    */
   async disableAfterHaError({ vmId, host }: KnownVm): Promise<void> {
     const hasError = async () => (await this.locate({ vmId, host })).haState === "error";

@@ -7,8 +7,9 @@ import type { MaybeObserved, ObservedNode } from "../../model/observed.ts";
 import { offlineHint } from "../../model/offline.ts";
 
 /**
- * Returns the inputs that `maintain` and `shutdown` change, if `up` must keep them. That includes a VM that `resume`
- * has moved back: the state can still have the changed inputs, and the provider cannot correct them before a refresh.
+ * Returns the inputs that `up` must ignore for a VM that `maintain` or `shutdown` has changed. Some are also ignored
+ * for a VM that isn't on the host in the state, as after `resume` has moved it back: the provider cannot correct them
+ * before a refresh.
  */
 export function heldInputs(node: ObservedNode = {}): string[] {
   const isMoved = node.live !== undefined && node.live.host !== node.host;

@@ -60,6 +60,7 @@ export function placeholderDescription(name: string): string {
   return `placeholder for ${name}, which Orrery is about to delete`;
 }
 
+/** Checks the guest at the claimed ID. If that isn't ours, searches the other VMs for a restored backup or a copy. */
 export function ownershipOf(claim: VmClaim, seen: IdentifiedVms): VmOwnership {
   const holder = seen.guests.find((guest) => isSameVm(guest, claim));
   const gap = holder ? undefined : (gapIn(seen, claim.host) ?? seen.hiddenIds.get(claim.vmId));
@@ -87,7 +88,10 @@ export function ownershipOf(claim: VmClaim, seen: IdentifiedVms): VmOwnership {
     : { kind: "lost", other: holder };
 }
 
-/** Returns undefined if the VM at the claimed ID is not ours. */
+/**
+ * Judges the VM at the claimed ID; undefined if it is not ours. The recorded UUID proves it. If no UUID is recorded,
+ * the planned MAC address or tags prove it, and so does the UUID that the node reports.
+ */
 function verdictOnHolder(claim: VmClaim, guest: ReadGuest, seen: IdentifiedVms): VmOwnership | undefined {
   const { config } = guest;
   const isRival = ({ vmId, status }: ConfiguredGuest): boolean =>
@@ -151,7 +155,10 @@ function isRestored(claim: VmClaim, config: VmConfig): boolean {
   return hasPlannedIdentity(claim, config) && resembles(claim, config);
 }
 
-/** Returns whether a VM descends from a node's. Anyone can set these values, so they never permit a change. */
+/**
+ * Returns whether a VM is a clone or a restored backup of a node's VM, judging by its UUID, addresses and creation
+ * time. Anyone can set these values, so a match never permits changing that VM.
+ */
 export function isCopy(claim: VmClaim, config: VmConfig): boolean {
   const { name, record, address, template, macAddresses = [] } = claim;
   if (template || Number(config.template) === 1) return false;

@@ -1,7 +1,8 @@
 /**
- * Keeps the SMBIOS UUID of a VM. Talos derives the key for `diskEncryption: nodeID` from it, and Proxmox CSI finds the VM by
- * it. Once the provider has read any SMBIOS setting, it deletes them all if the inputs have none, and it invents a UUID for
- * inputs without one. Proxmox VE applies either at the next power cycle. Pure functions.
+ * Keeps the SMBIOS UUID of a VM. Talos derives the key for `diskEncryption: nodeID` from it, and Proxmox CSI finds the
+ * VM by it. The provider can lose it in two ways: once it has read any SMBIOS setting, it deletes them all if the
+ * inputs have no `smbios`; and it invents a UUID if `smbios` has none. Proxmox VE applies either change at the next
+ * power cycle. Pure functions.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmReadCustom`, `vmUpdate`,
  * `vmGetSMBIOS`); github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/nodeid.go.
  */

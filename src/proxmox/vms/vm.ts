@@ -25,8 +25,8 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
   const host = isHeld(before) ? plan.host : nodeName;
   const args = { ...vmArguments(context, node, { ...plan, host }), nodeName };
   const held = heldInputs(before);
-  // For a node that is reinstalled, `Leftovers` replaces the system disk. The provider cannot: a VM keeps its only
-  // disk, and a new one gets the volume that was at its position in the list.
+  // For a node that is reinstalled, `Leftovers` replaces the system disk. The provider cannot do that: it doesn't
+  // remove a VM's only disk, and it gives a new disk the volume that was at the same list position.
   const isEmptied = context.emptiedNode === node.name;
   if (isEmptied && plan.isImported) {
     throw new RunError(
@@ -47,13 +47,15 @@ export function createVm(node: NodePlan, context: MachineContext, common: pulumi
   const vm = new VmLegacy(node.name, isEmptied ? { ...args, ...emptied } : args, {
     ...opts,
     ignoreChanges: [
-      // The provider would change speed limits that are not set in every run. Manually configured ones are kept.
+      // In every run, the provider would report a change for speed limits that aren't set. Manually configured ones are
+      // kept.
       ...plan.disks.map((_, index) => `disks[${index}].speed`),
       // A disk that was moved in Proxmox VE can be qcow2. The provider converts no disk, and would replace the EFI disk.
       ...plan.disks.slice(0, before?.disks?.length).map((_, index) => `disks[${index}].fileFormat`),
       "efiDisk.fileFormat",
-      // The configuration of an installed node overrides these addresses. The provider would restart the VM, which then
-      // has its previous configuration: with an old gateway, it could not synchronize its clock, and etcd would not start.
+      // The configuration of an installed node overrides these addresses. If they changed, the provider would restart
+      // the VM while it still has its previous configuration. With an old gateway, it could not synchronize its clock,
+      // and etcd would not start.
       ...(isInstalled ? ["initialization.ipConfigs"] : []),
       // The provider would put the boot image back into the drive, which `BootImages` empties after the installation.
       ...(isUnfinished ? [] : ["cdrom"]),

@@ -1,6 +1,6 @@
 /**
- * Limits the wait for an NTP server, so that a cluster starts without its uplink or its DNS servers. Talos' timer does
- * not depend on the requests, so it also ends if the server's name cannot be resolved. Talos keeps asking afterwards.
+ * Limits the wait for an NTP server, so that a cluster starts without its uplink or its DNS servers. The limit also
+ * applies if the server's name cannot be resolved. Talos keeps trying to sync after the boot.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/time/sync.go.
  */
 
@@ -20,7 +20,7 @@ export function bootTimeoutPatch(context: OwnCluster, node: NodePlan): MachinePa
   return seconds > 0 && followsSetting(context, node) ? timeoutPatch(seconds) : undefined;
 }
 
-/** @param configurations that the nodes get, in the order of the nodes */
+/** Warns about nodes that would wait for NTP without a limit. @param configurations in the order of the nodes */
 export function bootTimeoutWarning(context: OwnCluster, configurations: readonly string[]): string | undefined {
   const seconds = context.config.machine.bootTimeoutSeconds;
   if (seconds === 0) return undefined;

@@ -18,8 +18,9 @@ interface CommonSettings {
 }
 
 /**
- * Add a new setting to `optional`, and return undefined for clusters that do not use it: Cluster API replaces machines
- * whose configuration changes, even if only the text of a patch differs.
+ * Returns the patches that all machines get (`base`), and those that only some clusters need. Add a new setting to
+ * `optional`, and return undefined for clusters that do not use it: Cluster API replaces machines whose configuration
+ * changes, even if only the text of a patch differs.
  */
 export function commonPatches(settings: CommonSettings): { base: MachinePatch[]; optional: MachinePatch[] } {
   const { addresses, ranges, resolver, ntpServers, kubelet, registryMirrors, registryCredentials } = settings;
@@ -59,9 +60,10 @@ export function registriesPatch(
 }
 
 /**
- * Containerd adds `/v2` to the URL of a mirror. In that of a registry with several mirrors, such as Harbor, it is
- * followed by a path: `https://harbor.example.net/v2/docker-hub`.
- * Source: github.com/containerd/containerd, docs/hosts.md: `override_path`, which Talos sets for all mirrors of a registry.
+ * Sets `overridePath` if a mirror's URL has a path after `/v2`, as in `https://harbor.example.net/v2/docker-hub`.
+ * Containerd then no longer appends `/v2`, so it is added here to the registry's other mirrors.
+ * Source: github.com/containerd/containerd, docs/hosts.md: `override_path`, which Talos sets for all mirrors of a
+ * registry.
  */
 function mirrorOf(endpoints: string[]): { endpoints: string[]; overridePath?: boolean } {
   if (!endpoints.some((url) => url.includes("/v2/"))) return { endpoints };

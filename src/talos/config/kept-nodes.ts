@@ -31,15 +31,16 @@ export function keptNodePatches(context: PatchContext, node: NodePlan, installer
   ].filter((patch) => patch !== undefined);
 }
 
-/**
- * Returns an imported node's own installer while Orrery's is still the same as at the import; otherwise `installer`.
- */
+/** Returns the installer that an imported node came with, until Orrery's `installer` changes, as in an upgrade. */
 export function keptInstaller(config: ClusterConfig | undefined, node: string, installer: string): string {
   const own = config && keptEntryOf(config, node)?.installer;
   return own?.insteadOf === installer.replace(/@sha256:\w+$/, "") ? own.image : installer;
 }
 
-/** Returns the patches for the installer, the ranges, and for the keys of `machine` that have a value. Those of `orrery:shared` do not apply. */
+/**
+ * Returns the patches for the installer, the ranges, and for the keys of `machine` that have a value. The defaults in
+ * `orrery:shared` do not apply.
+ */
 export function requestedPatches(
   machine: MachineKeys,
   ranges: Ranges,

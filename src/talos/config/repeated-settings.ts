@@ -165,9 +165,9 @@ function hasOwnSettings(patches: readonly PlacedPatch[]): boolean {
 }
 
 /**
- * Returns whether a patch deletes a generated document, which `talosctl` requires before it accepts a host name or the
- * older v1alpha1 keys. Orrery chooses between documents and keys itself, and the deletion would remove its own
- * settings.
+ * Returns whether a patch only deletes a generated document to make room for a host name or for the older v1alpha1
+ * keys. Plain `talosctl` requires such a deletion. Orrery chooses between documents and keys itself, and would lose its
+ * settings in that document.
  */
 function isIdleDeletion(patch: PlacedPatch, patches: readonly PlacedPatch[]): boolean {
   const { kind } = patch.content;

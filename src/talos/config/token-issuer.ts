@@ -1,8 +1,8 @@
 /**
  * Keeps service account tokens valid when the API endpoint changes. Talos uses the endpoint as the issuer and the
- * audience of service account tokens. The cluster keeps its first issuer: before Talos 1.13, `service-account-issuer`
- * has only one value, and during a rollout, API servers that have not changed yet would reject tokens of a new one. A
- * token is valid if it shares one audience with the server, so there can be two.
+ * audience of service account tokens. The cluster keeps its first endpoint as the issuer, because during a rollout,
+ * unchanged API servers would reject tokens from a new issuer, and before Talos 1.13 a server accepts only one. Both
+ * endpoints become audiences, because a token only has to match one of them.
  * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/k8s: control_plane_static_pod.go in
  * v1.11.6 to v1.13.0, and control_plane_final.go in v1.14.1.
  */

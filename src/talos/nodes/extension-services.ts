@@ -31,7 +31,7 @@ export interface ExtensionNeeds {
 }
 
 /**
- * From Talos 1.14 on, the service waits for the file. Before it, the service starts without a configuration.
+ * From Talos 1.14 on, multipathd waits for its configuration file. On earlier versions, it starts without one.
  * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
  */
 export const multipath = { service: "multipathd", file: "multipath.conf" } as const;

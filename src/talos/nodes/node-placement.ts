@@ -14,9 +14,9 @@ type Proxmox = SharedConfig["proxmox"];
 type Node = Pick<Member, "name" | "derivedName" | "role" | "pool" | "suffix">;
 
 /**
- * Selects the hosts of the control plane nodes in a deployed cluster. Each node stays on its host, unless the host has
- * more than its share. In that case, the node that a new cluster would place there stays, because the others were
- * migrated there. New and displaced nodes go to the hosts that have room.
+ * Selects the hosts of the control plane nodes in a deployed cluster. Each node stays on its host, unless that host has
+ * more than an even share of them. Such a host keeps the nodes that round robin would place on it, because any others
+ * were migrated to it. New and displaced nodes go to the hosts that have room.
  * @param deployed nodes with their hosts
  */
 export function controlPlaneHosts(

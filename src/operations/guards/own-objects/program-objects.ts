@@ -20,7 +20,9 @@ export interface PlannedObject {
   name: string;
   /** False for the resources of Orrery's components. */
   isOwn: boolean;
-  /** Whether the resource counts as existing even if this run skips its creation, as a destroy and `--target` do. */
+  /**
+   * Whether it counts as an owner of its object even if this run skips its creation, as a destroy or `--target` can.
+   */
   exists: boolean;
   /** False for a namespace that an add-on only uses. @default true */
   isOwner?: boolean;

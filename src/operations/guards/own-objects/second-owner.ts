@@ -1,7 +1,7 @@
 /**
  * Ensures that a Kubernetes object has one owner: one Pulumi resource, Helm release or add-on. Pulumi's Kubernetes
- * provider adopts an existing object instead of failing, and deletes an object by its name, so the deletion of one
- * owner would take the object from all others.
+ * provider adopts an existing object instead of failing, and deletes an object by its name, so deleting one owner would
+ * delete an object that the others still need.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/await/await.go (`Creation`, `Deletion`).
  */
 import { cli } from "../../../config/command-name.ts";
@@ -37,7 +37,7 @@ interface StoredOwners {
   isOwner: (urn: string) => boolean;
   /** Names of the deployed add-ons. */
   addons: readonly string[];
-  /** Whether the stored resources have the hooks that guard their deletion. */
+  /** Whether the user's resources in the state already have Orrery's hooks, which can refuse their deletion. */
   hasHooks: boolean;
   isPreview: boolean;
 }
@@ -51,7 +51,8 @@ interface StoredObject {
 }
 
 /**
- * Returns why a resource of the user's program must not be created, and records its creation.
+ * Returns why one of the user's resources must not be created: its object already has an owner. Also adds the resource
+ * to `objects.created`.
  * @throws Error if the cluster does not answer
  */
 export async function creationProblem(
@@ -96,8 +97,8 @@ export async function creationProblem(
       const alias = `if you have renamed or moved that resource, keep it with an alias: \`aliases: ["${urn}"]\`, or its former name as an alias of its component`;
       return refusal(`the resource ${resourceOf(urn)}`, isLeaving ? alias : "remove one of the two");
     }
-    // A replacement can delete first, which is safe. A preview only sees that deletion through the old resource's hook,
-    // so without hooks it does not refuse.
+    // This resource is being replaced, which is only safe if Pulumi deletes the old object first. A preview learns of
+    // that deletion from the old resource's hook, so without hooks it can't tell, and doesn't refuse.
     if (owners.hasHooks || !owners.isPreview)
       return `cannot replace ${labelOf(object)}: the new resource would adopt the object, and the old one would then delete it; set \`deleteBeforeReplace: true\` to recreate it, or revert the change`;
   }
@@ -107,7 +108,7 @@ export async function creationProblem(
 }
 
 /**
- * Returns why the object of a resource must not be deleted. The caller must know that the step is not part of a destroy.
+ * Returns why a resource must not be deleted: another owner still needs its object. Don't call it during a destroy.
  * @param owner of the deleted resource. For `addon`, only the user's resources count as second owners, because add-ons
  * hand objects to each other
  * @param keepsSkipped whether a new resource of the user counts as an owner even if `--target` or `--exclude` skips it

@@ -16,7 +16,7 @@ import { isContainedIn, isSameObject, labelOf, namespaceOf, objectIn, uidOf } fr
 import { chartWith, storedObjects } from "./second-owner.ts";
 
 /**
- * Annotates the objects of a release that another resource, release or add-on has too. A preview only warns.
+ * Adds Helm's `keep` policy to each object of a release that has a second owner. A preview only warns.
  * @throws Error if the cluster does not answer
  */
 export async function keepSharedObjects(

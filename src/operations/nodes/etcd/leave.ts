@@ -36,7 +36,7 @@ export class MemberRemovals {
     this.options = options;
   }
 
-  /** Removes a node from etcd, by itself or through the witness if it is not available. */
+  /** Asks a node to leave etcd. If it can't, the witness removes its member. */
   async leave({ node, id, isLearner = false, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
     const { healthTimeoutSeconds, log } = this.options;
     let mustRemove = isLearner;
@@ -60,9 +60,9 @@ export class MemberRemovals {
 
   /**
    * Makes a node give up the VIP, by restarting its kubelet. This must happen before it leaves etcd: afterwards it
-   * cannot resign, and the endpoint is down until its lease ends. Its request to leave etcd also hangs if the VIP is
-   * the source address.
-   * A node that does not answer has no VIP to give up.
+   * can't resign from the VIP election, which uses etcd, so the endpoint stays down until its lease expires. Its
+   * request to leave etcd also hangs if the VIP is the source address. A node that does not answer has no VIP to give
+   * up.
    */
   handOverVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
     return this.releaseVip(node, talosctl).catch((error: unknown) =>

@@ -18,8 +18,8 @@ export async function dataOf(
 }
 
 /**
- * Returns whether each deployed control plane node has lost its VM, or reports at its planned address that it has no
- * data. `up` then installs the nodes, and stops for a restore before it changes an add-on.
+ * Returns whether all deployed control plane nodes have lost their etcd data: a node has lost it if its VM is gone, or
+ * if it reports that it is empty. `up` then installs the nodes, and stops for a restore before it changes an add-on.
  */
 export async function hasLostEtcd(facts: ClusterFacts, deployed: Deployed): Promise<boolean> {
   const cluster = clusterInState(deployed, facts.name);

@@ -51,7 +51,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
   private previewed?: Promise<unknown>;
 
   /**
-   * Ends an alarm before a node changes, once in a run.
+   * Clears etcd's NOSPACE alarm by applying the larger quota. Runs once in a run, before the first node changes.
    * @throws AlarmError if the stack file does not repair it
    */
   run(): Promise<void> {

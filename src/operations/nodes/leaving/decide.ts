@@ -63,7 +63,7 @@ export function mayLeaveEtcd(facts: EtcdFacts): EtcdDecision {
   return reasons.length > 0 ? { kind: "wait", reasons } : { kind: "go", witness, member };
 }
 
-/** Decides if no remaining member is healthy. The removal is only allowed if no node has any etcd data. */
+/** Handles the case that no remaining member is healthy: the removal is only allowed if no node has etcd data. */
 function withoutWitness({ remaining, ownEtcd, areOthersEmpty }: EtcdFacts): EtcdDecision {
   const wait: EtcdDecision = { kind: "wait", reasons: ["no remaining control plane has a healthy etcd member"] };
   if (!ownEtcd) return { kind: "observe", next: "ownEtcd" };
@@ -88,8 +88,8 @@ interface Departure {
   /** Replicas that have not recovered in time. */
   recovering: string[];
   /**
-   * Control plane node whose removal has begun in this run and has not ended, so it has failed. Pulumi starts all
-   * removals together, and would not stop the others.
+   * Control plane node whose removal has failed in this run. It blocks the removal of other etcd members, which Pulumi
+   * has already started and would not stop.
    */
   unfinished: string | undefined;
 }

@@ -21,8 +21,8 @@ export function successorOf({ address }: NodeAddress, { cluster }: Pick<Options,
 }
 
 /**
- * Waits until etcd tolerates the removal of a node, and returns its member and a healthy node that stays. Returns
- * undefined if there is no cluster. If the node's own member is corrupt, it is removed first.
+ * Waits until etcd tolerates the removal of a node, and returns that node's member and a healthy node that stays.
+ * Returns undefined if there is no cluster. If the node's own member is corrupt, it is removed first.
  * @throws Error if etcd does not tolerate the removal in time
  */
 export async function waitForMembership(

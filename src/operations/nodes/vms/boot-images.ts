@@ -48,7 +48,7 @@ export class BootImages extends Operation<BootImagesOptions> {
     return installed.isKnown ? installed.value : [];
   }
 
-  /** Only warns about a failure, for example during a backup, because the node works. */
+  /** Empties the CD drives. A failure, for example during a backup, only causes a warning, because the node works. */
   async eject(vms: readonly NodeVm[]): Promise<void> {
     const warn = (node: string, error: unknown) =>
       this.options.log(
@@ -90,7 +90,10 @@ export class BootImages extends Operation<BootImagesOptions> {
     await this.drives.boot(vm, fileId);
   }
 
-  /** Returns the cluster's VMs, except for imported VMs, VMs that `maintain` holds, and VMs on offline hosts. */
+  /**
+   * Returns the cluster's VMs, except for imported VMs, VMs that `maintain` has stopped or moved, and VMs on offline
+   * hosts.
+   */
   private async ownVms(): Promise<NodeVm[]> {
     const { api, nodes, deployed } = this.options;
     const own = await ownVmsOf(

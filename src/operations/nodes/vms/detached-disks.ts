@@ -13,9 +13,9 @@ import { pathOf, type VmAddress, type VmConfig } from "../../../proxmox/vms/vm-c
 import type { VmUpdate } from "./vm-update.ts";
 
 /**
- * Returns the IDs of the volumes to delete after an update detaches them. The user must have given a disk up, because a
- * Pulumi transform can detach other disks too. The volume must also be the node's own: after an interrupted removal,
- * the state still has the disk, and another volume can have taken its interface.
+ * Returns the IDs of the volumes to delete after an update detaches them. A volume is only deleted if the user has
+ * listed its disk in `allowDataLoss`, because a Pulumi transform can detach other disks too. It must also be the node's
+ * own: after an interrupted removal, the state still has the disk, but another volume may be at that interface.
  * @param isGivenUp returns whether `allowDataLoss` names the disk at an interface
  */
 export function detachedVolumes(

@@ -16,7 +16,7 @@ import { diskNumber } from "../../../talos/nodes/node-settings.ts";
 import { foreignDisks } from "../../observed/vm-devices.ts";
 import type { VmUpdate } from "./vm-update.ts";
 
-/** Returns why it is not certain that a planned interface has the node's data. */
+/** Returns a problem for each planned disk of the node that was swapped by hand, or is detached but may still exist. */
 export function missingDiskProblem(update: VmUpdate, config: VmConfig): string | undefined {
   const { next, record } = update;
   const attached = attachedDisks(config);
@@ -79,9 +79,7 @@ function listed(candidates: readonly { key: string; volume: string }[]): string 
   return candidates.map(({ key, volume }) => `${key} (${volume})`).join(" or ");
 }
 
-/**
- * Returns why the provider would act on outdated values: it compares the inputs with its state, and not with the VM.
- */
+/** Returns a problem if a disk has changed since the last refresh. The provider only compares with the state. */
 export function staleDiskProblem(
   { old, next, record }: VmUpdate,
   config: VmConfig,
@@ -93,8 +91,8 @@ export function staleDiskProblem(
     if (!stored) return false;
     // The provider would attach the volume with the stored name, which another disk has now.
     if (!live) return attached.some(({ volume }) => volume === `${stored.datastoreId}:${stored.pathInDatastore}`);
-    // A move back to the storage that Orrery last planned means that the program has not seen the refresh of its own
-    // run. The disk was moved by hand, and must stay.
+    // If the plan moves a disk back to its last planned storage, it was moved by hand and must stay. This happens with
+    // `pulumi up --refresh`, where the program plans with the state from before the refresh.
     const isMovedBack = wanted.datastoreId !== stored.datastoreId && wanted.datastoreId === planned?.storage;
     return isMovedBack || (wanted.size !== stored.size && wanted.size < Math.max(stored.size, live.sizeGiB));
   });

@@ -120,10 +120,7 @@ export async function observeDiskUse(
   });
 }
 
-/**
- * Returns how the user gets Talos' volumes off a disk. `up` itself refuses to take a user volume from a node, and
- * cannot move EPHEMERAL.
- */
+/** Returns the advice for getting Talos' volumes off a disk. `up` can't remove a user volume or move EPHEMERAL. */
 function volumeStep(volumes: readonly string[], address: string): string {
   if (volumes.includes("EPHEMERAL")) return "first move EPHEMERAL to another disk";
   return volumes.some((id) => id.startsWith("u-"))
@@ -131,9 +128,7 @@ function volumeStep(volumes: readonly string[], address: string): string {
     : "keep the disk for one `up` that only removes the volume";
 }
 
-/**
- * Returns the disk that Talos sees at a VM's interface. It goes by the bus path: Proxmox VE gives `scsiN` the LUN N.
- */
+/** Finds the disk at a VM's interface by its bus path in Talos: Proxmox VE gives `scsiN` the LUN N. */
 function diskAt(name: string, disks: readonly SeenDisk[]): SeenDisk | undefined {
   const path = new RegExp(`/virtio\\d+/.*:${diskNumber({ interface: name })}$`);
   const matches = disks.filter(({ bus_path }) => path.test(bus_path ?? ""));

@@ -1,6 +1,6 @@
 /**
- * Marks the PVCs that have lost their data with a node's VM. This happens before the VM is created again, so that no
- * application writes to the empty volumes first. A VM that still exists needs no marks, because `replace` refuses to
+ * Annotates ("marks") the PVCs whose data was lost with a node's VM. This happens before the VM is recreated, so that
+ * no application writes to the empty volumes first. A VM that still exists needs no marks, because `replace` refuses to
  * erase the only copy of a volume.
  */
 import type * as pulumi from "@pulumi/pulumi";
@@ -38,8 +38,8 @@ export function withErasureMarks(
   const warn = hookLog("warn");
   const warnUnmarked = (node: string, reason: string): void => warn(describeUnmarked(node, reason));
   const mark = async (node: string, keepsDisks: Erasure["keepsDisks"]): Promise<void> => {
-    // With a saved Pulumi plan, the configuration is not known yet. The fate of folders in `/var/mnt` is then unknown,
-    // because they can be network shares.
+    // With a saved Pulumi plan, the configuration is not known yet. It is then unknown whether the folders in
+    // `/var/mnt` are lost, because they can be network shares.
     const configuration = await observe(() => configurationOf(node));
     const erasure = configuration.isKnown ? erasureOf(keepsDisks, configuration.value) : erasureOf("unknown", "");
     const cluster = clusterInState(deployed, name);
@@ -47,7 +47,7 @@ export function withErasureMarks(
     if (!nodes.some(({ role }) => role === "controlplane"))
       return beforeErasure(erasureFolder, node, erasure, undefined);
     const live = new LiveCluster({ ...cluster, talos, nodes }, { seconds: answerSeconds });
-    // A failure only warns, because Kubernetes can need this node to answer again.
+    // A failure only causes a warning, because the Kubernetes API may be down until this node is back.
     await beforeErasure(erasureFolder, node, erasure, { live, warn });
   };
   const created = resourceHook(`${name}-new-disks`, async ({ name: node, newInputs = {} }) => {

@@ -32,9 +32,9 @@ const hangSeconds = 300;
 const providerSeconds = 600;
 
 /**
- * Probes a node's Talos API, and checks the identity of a running machine, because the provider also sends a first
- * configuration to a configured machine.
- * @throws OtherMachine if that is another node
+ * Probes a node's Talos API. If the machine is already configured, checks that it is this node, because Pulumi's Talos
+ * provider would overwrite the configuration of any other.
+ * @throws OtherMachine if the machine is another node
  */
 export async function probeOwnMachine(node: NodeAddress, talosctl: Talosctl): Promise<Answer> {
   const answer = await answerOf(node, talosctl);
@@ -53,8 +53,8 @@ export class FirstBoots {
   }
 
   /**
-   * Must be called before a node gets its first configuration. Resets its VM once, if this run has created or emptied
-   * it.
+   * Waits for a node's Talos API before its first configuration. If Talos hangs, resets the VM once, but only if this
+   * run has created the VM or started it with an erased system disk.
    * @throws RunError if Talos does not answer in time
    */
   require(node: NodeAddress): Promise<void> {
@@ -63,7 +63,7 @@ export class FirstBoots {
     return wait;
   }
 
-  /** Like {@link require}, for a node whose VM this run has created again or emptied. Skips all other nodes. */
+  /** Like {@link require}, but does nothing unless this run has started the VM with an empty system disk. */
   async requireIfCreated(node: NodeAddress): Promise<void> {
     if (this.options.newVms?.hasCreated(node.name)) await this.require(node);
   }
@@ -99,7 +99,7 @@ export class FirstBoots {
    */
   private async silence(node: NodeAddress, seconds: number): Promise<string | undefined> {
     const { createProbe, progress } = this.options;
-    // Inside the wait, a missing tool would count as silence, and the VM would be reset.
+    // Create the probe first: inside the wait, a missing `talosctl` would count as silence and cause a reset.
     const probe = await createProbe();
     const poll = async (): Promise<Unmet[]> => {
       const answer = await probe(node);

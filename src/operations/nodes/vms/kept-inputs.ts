@@ -38,6 +38,7 @@ export class KeptInputs {
   /** The devices that the program gives each VM, by its name, in the format of `VmRecord.devices`. */
   readonly devices = new Map<string, readonly string[]>();
 
+  /** Adds the VM's UUID and the `ignoreChanges` that keep hand-added devices, and warns about devices that stay. */
   apply(registration: Registration, vm: ExistingVm, warn: (message: string) => void): Registration {
     const { name, props, opts } = registration;
     const { record, config = {}, stored, hasDeviceRecord } = vm;
@@ -70,8 +71,8 @@ export class KeptInputs {
 
 /**
  * Keeps the UUID of a VM. If the user's transform sets `smbios`, the UUID is put into that input. Otherwise, changes of
- * `smbios` are ignored. The input still gets the UUID then, because one of Pulumi's own `transforms` can replace the
- * ignored paths later.
+ * `smbios` are ignored. The input still gets the UUID then, because Pulumi's `transforms` option can overwrite
+ * `ignoreChanges` later.
  */
 function keepingUuid(
   { name, props, opts }: Registration,

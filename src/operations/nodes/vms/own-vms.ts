@@ -73,15 +73,13 @@ export class OwnVms implements NewVms {
     this.macAddresses = new Map(wanted.map(({ name, macAddress }) => [name, macAddress]));
   }
 
-  /**
-   * Returns for each of the stack's VMs whether the guest with its ID is ours, for the checks at the start of a run.
-   */
+  /** Returns for each of the stack's VMs whether the guest with its ID is ours. Used at the start of a run. */
   observe(inventory: Observation<Inventory>): Promise<ObservedVms<StackClaim>> {
     const sources = { api: this.api, inventory, cluster: async () => this.deployed };
     return observeOwnership(this.claims, { ...sources, writesRecords: !pulumi.runtime.isDryRun() });
   }
 
-  /** Must be called before the first VM is registered. */
+  /** Sets the records and the plan that the hooks work with. Must be called before the first VM is registered. */
   begin(vmRecords: VmRecords, planned: ReadonlyMap<string, PlannedVm>, owned: readonly OwnedVm[] = []): void {
     this.deployed = { ...this.deployed, vmRecords };
     this.planned = planned;
@@ -89,7 +87,7 @@ export class OwnVms implements NewVms {
       if (ownership.kind === "own") this.configs.set(claim.name, ownership.guest.config);
   }
 
-  /** Resolves when all VMs have been created or changed. Must be called after the last one is registered. */
+  /** Waits for all VMs, and returns their records. Must be called after the last VM is registered. */
   async recordsAtEnd(): Promise<VmRecords | string | undefined> {
     if (this.vms.length === 0 && !this.deployed.vmRecords?.revision) return undefined;
     // Ignore a failed VM here, because the records are not stored after a failure anyway.
@@ -97,6 +95,7 @@ export class OwnVms implements NewVms {
     return afterUp(this.deployed.vmRecords && recordsAfterSuccess(this.deployed.vmRecords, this.stored));
   }
 
+  /** Adds the ownership check to all VMs and their firewall and HA resources, and the hook that records each VM. */
   registerHooks(): void {
     const hook = (verb: Verb, valuesOf: (step: Step) => Step["newInputs"]): pulumi.ResourceHook =>
       resourceHook(`own-vm-${verb}`, (step) => this.require(step, valuesOf(step), verb));
@@ -154,7 +153,7 @@ export class OwnVms implements NewVms {
     return this.require(step, step.oldOutputs, "deleted");
   }
 
-  /** Returns why a destroy would stop at a VM, after it has deleted the add-ons. */
+  /** Returns why a VM or an HA rule can't be deleted, so that a destroy can refuse before it deletes the add-ons. */
   async destroyProblem(): Promise<string | undefined> {
     if (!this.planned) return undefined;
     const owned = await this.judge(this.claims.filter(({ isStored }) => isStored));
@@ -197,8 +196,8 @@ export class OwnVms implements NewVms {
   }
 
   /**
-   * Returns whether a VM's HA resource has our comment. That proves ownership even if the VM cannot be read, because
-   * any host can read an HA resource, and Proxmox VE deletes it with its VM.
+   * Returns whether a VM's HA resource has the comment that Orrery sets. That proves ownership even if the VM cannot be
+   * read, because any host can read an HA resource, and Proxmox VE deletes it with its VM.
    */
   private async hasOwnComment(vmId: number, host: string | undefined): Promise<boolean> {
     const path = `/cluster/ha/resources/vm:${vmId}`;

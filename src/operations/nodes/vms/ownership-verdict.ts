@@ -8,7 +8,11 @@ import { type OwnedVm, unprovenProblem } from "../../observed/owned-vms.ts";
 
 export type Verb = "created" | "changed" | "deleted";
 
-/** @param type of the resource: the VM, a part of its firewall, or its HA resource */
+/**
+ * Allows a step on our own VM, and on an unused ID. Refuses it if another guest has the ID, or if it would create a
+ * second VM for a node.
+ * @param type of the resource: the VM, a part of its firewall, or its HA resource
+ */
 export function stepVerdict(vm: OwnedVm, type: string, verb: Verb): Verdict {
   const { claim, ownership } = vm;
   const { name, vmId } = claim;

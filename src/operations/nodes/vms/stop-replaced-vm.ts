@@ -1,7 +1,7 @@
 /**
- * Stops the VM of a node that is replaced. Pulumi's Proxmox provider cannot do that: it stops waiting at the moment
- * when Proxmox VE cuts the power of a slow guest, and fails. The guest is always slow, because Talos waits a minute to
- * cordon its deleted node.
+ * Stops the VM of a node that is replaced. Pulumi's Proxmox provider cannot do that: it times out and fails just when
+ * Proxmox VE cuts the power of a slow guest. The guest is always slow, because Talos spends a minute trying to cordon a
+ * node that was already deleted from Kubernetes.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmShutdown`);
  * siderolabs/talos, v1.14.1: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go
  * (`waitForNodeCordoned`).

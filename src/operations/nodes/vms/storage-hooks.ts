@@ -1,4 +1,4 @@
-/** Hooks that make the VMs of a stack take turns on each storage, and report volumes that a deletion has left. */
+/** Hooks that lock each storage for one VM at a time, its "turn", and report volumes that a deletion has left. */
 import * as pulumi from "@pulumi/pulumi";
 import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -13,10 +13,10 @@ import { observeConfig } from "../../observed/vm-devices.ts";
 import { StorageQueue } from "./storage-queue.ts";
 
 /**
- * Adds the hooks to all VMs. Must be called after all other hooks were added: a VM takes its turn in the last hook,
- * because if a later hook failed, no hook would end the turn.
- * @returns the last step before a deletion. For a removed VM, Pulumi only calls the hooks that the state lists, so the
- * caller must run this step in a hook that every state has
+ * Adds the hooks to all VMs. Must be called after all other hooks were added, so that a VM takes its storage locks in
+ * its last `before` hook. If a later hook failed, nothing would release them.
+ * @returns the function to call right before a VM's deletion. For a removed VM, Pulumi only calls the hooks that the
+ * state lists, so the caller must call it from a hook that older states have too
  */
 export function registerStorageHooks(
   api: ProxmoxApi,

@@ -67,7 +67,7 @@ export function changeRejection(
   ].find((each): each is Rejection => Boolean(each.reason));
 }
 
-/** Returns the interfaces of the disks that the node must no longer use. */
+/** Returns the interfaces of the data disks that an update removes. */
 export function removedDataDisks({ old, next, isImported }: VmUpdate): string[] {
   if (isImported) return [];
   // After a refresh, the outputs also have the volumes of pods. The system disk is only removed when its node is

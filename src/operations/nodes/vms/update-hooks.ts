@@ -49,7 +49,7 @@ import type { VmUpdate } from "./vm-update.ts";
 export interface VmOperations {
   diskGate: DiskGate;
   changes: Pick<NodeChanges, "beforeMachine" | "after">;
-  /** Removes a node from the cluster and stops it, before its VM loses its system disk. False for any other node. */
+  /** Removes a node from the cluster and stops it, if `replace` erases its VM. Returns false otherwise. */
   empty: (node: string, vmId: number) => Promise<boolean>;
   progress: Progress | undefined;
 }
@@ -72,9 +72,7 @@ export interface VmGates {
   deployedNode: (node: string) => ObservedNode | undefined;
   /** Returns the identity, disks and devices that Orrery has stored for a node's VM; undefined if it has none yet. */
   recordOf: (node: string) => VmRecord | undefined;
-  /**
-   * Returns the inputs of a VM that the provider ignores in this run, because it has devices that were added by hand.
-   */
+  /** Returns the inputs that are in `ignoreChanges` in this run, because the VM has devices added by hand. */
   keptInputs: (node: string) => readonly string[];
   /** The user's `allowDataLoss`. A removed disk's volume is only deleted if it is listed, as `<node>/<interface>`. */
   allowDataLoss: readonly string[];
@@ -94,6 +92,7 @@ export interface VmGates {
 
 type Machine = Record<string, unknown> | undefined;
 
+/** Returns the hooks of a cluster's VMs. They check an update and enter the node's gates, and leave them afterwards. */
 export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBinding {
   const { step } = gates;
   // For each node, the functions that leave the gates that it has entered, in the order of entry.
@@ -214,10 +213,7 @@ async function earlyVerdict(step: Step, gates: VmGates): Promise<Verdict> {
   return verdictOn(`${name} was not changed`, await rejectionOf(name, oldOutputs, await updateOf(step, gates), gates));
 }
 
-/**
- * Returns the stored outputs of a VM, corrected if it runs although a refresh has stored it as off. Such a VM must
- * still pass the gate.
- */
+/** Corrects the stored outputs of a running VM that a refresh has stored as off, so that it passes the gate. */
 function currentState(node: string, outputs: Machine, { deployedNode }: VmGates): Machine {
   const { live, isEmptied } = deployedNode(node) ?? {};
   return live?.isRunning && !isEmptied ? { ...outputs, started: true } : outputs;

@@ -20,7 +20,7 @@ export interface Life {
 
 type Asking = Pick<Tools, "talosctl" | "kubectl">;
 type Cluster = Pick<RunningCluster, "nodes" | "isNew">;
-/** Whether each node is ready, for the nodes whose kubelets report. */
+/** Whether each node is ready, for the nodes whose kubelets still send heartbeats to Kubernetes. */
 type Kubelets = Observation<ReadonlyMap<string, boolean>>;
 
 /**
@@ -31,7 +31,7 @@ const noticedSeconds = 120;
 
 /**
  * Returns for each node, in the given order, whether its machine still runs.
- * @param isPreview does not wait, so a node that was lost in the last minute is still alive. @default false
+ * @param isPreview skips the wait for Kubernetes, so a node that has just failed counts as alive. @default false
  */
 export async function lifeOf(
   nodes: readonly NodeAddress[],

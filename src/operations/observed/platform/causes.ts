@@ -26,7 +26,7 @@ import {
 
 /**
  * Derives the health of the add-ons, and the root causes, from the observed objects.
- * @param faults that the objects do not show
+ * @param faults additional faults that the objects don't show, such as errors in a log
  * @param secrets values that no text of the result may contain
  */
 export function judgePlatform(
@@ -52,7 +52,7 @@ export function judgePlatform(
   ]
     .map((each): PlatformFault => ({ ...each, reason: clean.line(each.reason), log: each.log && clean.log(each.log) }))
     .sort((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
-  // A fault in the user's own manifests only counts against the add-ons while some wait for the same Git repository.
+  // A fault in the user's manifests only counts against the add-ons while an add-on is waiting to arrive from Git.
   const waitsForGit = all.some(isAwaitedFromGit);
   const counts = ({ isApplication, layer, addon }: PlatformFault): boolean =>
     !isApplication || (waitsForGit && layer === "git" && addon !== undefined);
@@ -67,7 +67,8 @@ export function judgePlatform(
   const addons = expected.addons.map((addon): AddonState => {
     const [found] = [...first.filter(counts), ...own]
       .filter((finding) => finding.addon === addon)
-      // An unpushed folder is only pending, not failed, if the missing add-ons already report the same cause.
+      // A folder that was never pushed to Git is only pending, not failed, if the missing add-ons already report the
+      // same cause.
       .map((each): PlatformFault => (isUnpushed(each) && !first.includes(each) ? { ...each, state: "pending" } : each))
       .map(withTimeLimit);
     const version = versionOf(addon, objectsOf(addon));
@@ -130,8 +131,8 @@ function waitsForOther({ reason }: PlatformFault): boolean {
 }
 
 /**
- * Turns a wait that has lasted too long into a failure. This comes last, because more faults count as the cause
- * of a pending object than of a failed one.
+ * Turns a wait that has lasted too long into a failure. Apply this after {@link follows}, which explains a pending
+ * object by more kinds of faults than a failed one.
  */
 function withTimeLimit(finding: PlatformFault): PlatformFault {
   const { stuckSince, reason } = finding;

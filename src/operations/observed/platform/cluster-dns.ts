@@ -1,6 +1,8 @@
 /**
- * Notices that the DNS server which Talos has deployed is gone. It belongs to no add-on, so only its Service shows that the
- * cluster had one. Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/k8s/internal/k8stemplates/coredns.go.
+ * Detects that the CoreDNS that Talos deployed was deleted. It belongs to no add-on, so only the Service `kube-dns`
+ * shows that the cluster had it.
+ * Source: github.com/siderolabs/talos, v1.13.9:
+ * internal/app/machined/pkg/controllers/k8s/internal/k8stemplates/coredns.go.
  */
 import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";

@@ -40,6 +40,7 @@ export interface PlatformFault extends Omit<Cause, "addons"> {
    */
   layer: "node" | "git" | "engine" | "workload" | "object" | "missing";
   addon?: ExpectedAddon;
+  /** Whether it is reported with the user's applications, which don't affect the cluster's health. */
   isApplication?: boolean;
   /** Whether its reason shows that no other fault causes it. */
   isFirst?: boolean;
@@ -67,6 +68,7 @@ export function nodeFindings({ absentNodes = [] }: ExpectedPlatform, { objects }
   );
 }
 
+/** Returns the fault of one object, with its next step and the flags by which `causes.ts` finds the root causes. */
 export function memberFindings(member: Member, expected: ExpectedPlatform, seen: SeenPlatform): PlatformFault[] {
   const { object, addon, isPlatform } = member;
   const evidence = seen.evidence[labelOf(object)] ?? {};

@@ -33,7 +33,7 @@ export function hasOnlyStatus(object: ObjectName): boolean {
   return isCustom(object) || object.kind === "APIService";
 }
 
-/** Custom resource types whose objects charts or operators create, by the add-on that must be present to list them. */
+/** Custom resource types whose objects charts or operators create. Each is only listed if its add-on is enabled. */
 const chartTypes: ReadonlyMap<string, string[]> = new Map([
   ["gateway-api", ["gateway", "grpcroute", "httproute"].map((kind) => `${kind}.gateway.networking.k8s.io`)],
   ["kube-prometheus-stack", ["alertmanager.monitoring.coreos.com", "prometheus.monitoring.coreos.com"]],
@@ -41,7 +41,7 @@ const chartTypes: ReadonlyMap<string, string[]> = new Map([
   ["rook-ceph-cluster", ["cephblockpool.ceph.rook.io", "cephcluster.ceph.rook.io"]],
 ]);
 
-/** Further types to list, by add-on, if {@link checksSyncs} is true. Unlike `syncedKinds`, they have no alert. */
+/** Further types to list, by add-on, if {@link checksSyncs} is true. No Prometheus alert covers them. */
 const statusTypes: ReadonlyMap<string, string[]> = new Map([
   ["kubelet-csr-approver", ["certificatesigningrequest.certificates.k8s.io"]],
   ["longhorn", ["backuptarget.longhorn.io"]],
@@ -49,7 +49,8 @@ const statusTypes: ReadonlyMap<string, string[]> = new Map([
 
 /**
  * Returns whether the health check includes objects that controllers keep renewing or syncing, such as Certificates and
- * ExternalSecrets. They are left out while add-ons are being installed, because their state says nothing about that.
+ * ExternalSecrets. They are left out while add-ons are being installed, because they don't show whether an installation
+ * has succeeded.
  */
 export function checksSyncs({ withCharts = false, isInstalling }: ExpectedPlatform): boolean {
   return withCharts && !isInstalling;

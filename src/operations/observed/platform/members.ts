@@ -70,7 +70,10 @@ function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform
   );
 }
 
-/** Finds the add-on of an operator's workload, failed volume or backup target, or of a Helm hook, by its namespace, because nothing else links them. */
+/**
+ * Finds an object's add-on by its namespace, if nothing else links them. That applies to a workload that an operator
+ * has created, a failed Longhorn volume or backup target, and a Helm hook.
+ */
 function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatform): ExpectedAddon | undefined {
   const { namespace, annotations } = object.metadata;
   if (/^(Volume|BackupTarget)$/.test(object.kind) && controllerProblem(object))
@@ -100,7 +103,7 @@ function ownerOf({ metadata: { namespace, ownerReferences: [owner] = [] } }: See
   return owner && labelOf({ kind: owner.kind, metadata: { name: owner.name, namespace } });
 }
 
-/** A job counts until a newer one of its owner has finished, or until its CronJob has succeeded or is suspended. */
+/** Drops a Job if a newer one of the same owner has finished, or if its CronJob has since succeeded or is suspended. */
 function withoutOldJobs(objects: readonly SeenObject[]): SeenObject[] {
   const newest = new Map<string, string>();
   const suspended = new Set(objects.filter(({ kind, spec }) => kind === "CronJob" && spec?.suspend).map(labelOf));

@@ -36,12 +36,12 @@ export function unreadyOf(object: SeenObject): Unready | undefined {
   return controllerProblem(object) ?? undeliveredOf(object);
 }
 
-/** Like {@link unreadyOf}, without the rules for single controllers, as Flux judges the objects that it delivers. */
+/** Like {@link unreadyOf}, without the rules in `controller-status.ts`. Flux judges its objects in the same way. */
 export function undeliveredOf(object: SeenObject): Unready | undefined {
   const { apiVersion, kind, metadata, spec, status } = object;
   if (metadata.deletionTimestamp) return ofDeleted(object);
   const own = isWorkload(object) ? ofWorkload(object) : ruleFor(`${apiVersion} ${kind}`)(object);
-  // Flux only updates `observedGeneration` after a success, so a reported problem takes priority over an old one.
+  // Flux only updates `observedGeneration` after a success, so report a problem even if the status looks outdated.
   const isOutdated = !spec?.suspend && Number(status?.observedGeneration) < Number(metadata.generation);
   return own ?? (isOutdated ? unread(object) : undefined);
 }

@@ -41,7 +41,10 @@ export async function readTalosCauses(
     }));
 }
 
-/** Puts the causes of Talos first. They replace Kubernetes' report that the same nodes are silent, and failed requests to them. */
+/**
+ * Adds the causes from Talos at the start. For their nodes, drops the vaguer causes: `NodeStatusUnknown` from
+ * Kubernetes, and failed `talosctl` requests.
+ */
 export function withTalosCauses(platform: PlatformHealth, ofTalos: readonly Cause[]): PlatformHealth {
   const isUnreachable = ({ state, reason }: Cause): boolean => state === "unknown" && reason.includes("talosctl ");
   const rest = platform.causes.flatMap((cause): Cause[] => {

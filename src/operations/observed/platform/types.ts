@@ -33,7 +33,7 @@ export interface ExpectedAddon {
   workloads?: ObjectName[];
   /** Whether only Git manages it. */
   fromGit?: boolean;
-  /** Whether it is the network plugin or the DNS, without which most other pods fail. */
+  /** Whether it is the CNI or the cluster DNS, without which most other pods fail. */
   isBase?: boolean;
   /** Whether Orrery itself defines its objects, so that each of their Deployments needs a pod. */
   isBuiltIn?: boolean;
@@ -62,7 +62,9 @@ export interface ExpectedPlatform {
    * gateway's address. @default false
    */
   isDelivery?: boolean;
-  /** Whether `kubectl` is that of `SharedAnswers`, which reads some lists in full anyway. @default false */
+  /**
+   * Whether `kubectl` caches complete lists for other checks, so that paging would only add requests. @default false
+   */
   hasSharedLists?: boolean;
 }
 

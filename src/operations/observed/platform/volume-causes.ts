@@ -29,7 +29,10 @@ export async function readVolumeCauses(cluster: RunningCluster, names: readonly 
   }
 }
 
-/** @param wanted names of the volumes that count, even if Talos does not list them yet. @default all that it lists */
+/**
+ * Returns a cause for each user volume of a node that is not ready or not mounted.
+ * @param wanted names of the volumes to check, even if Talos doesn't list them yet. @default all that it lists
+ */
 export async function volumeCausesOf(
   node: NodeAddress,
   talosctl: Talosctl,

@@ -76,7 +76,7 @@ export function newReportHint(cluster: CephCluster): string {
   return `cordon the nodes whose OSDs you have purged, start its operator with \`${scale}\`, and wait a minute`;
 }
 
-/** Returns a reason for each of these clusters that Rook has not checked again. */
+/** Returns a reason to wait for each CephCluster whose `lastChecked` is still the same as in `earlier`. */
 export async function unchangedReports(kubectl: Kubectl, earlier: readonly CephCluster[]): Promise<Unmet[]> {
   const current = await listType<CephCluster>(kubectl, "cephclusters.ceph.rook.io");
   const reportOf = ({ metadata, status }: CephCluster): string =>

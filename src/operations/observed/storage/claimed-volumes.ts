@@ -1,4 +1,4 @@
-/** Reads the volumes of a cluster, with the chart or the object that their claims are deleted with. */
+/** Reads the volumes of a cluster, each with the Helm release or the owner whose deletion would delete its PVC. */
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { explained } from "../../../model/message.ts";

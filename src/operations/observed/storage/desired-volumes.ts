@@ -1,6 +1,7 @@
 import { type Plain, settingAt } from "../../../talos/config/patches/stack-patches.ts";
 import { bytesIn } from "../install-disk.ts";
 
+/** A Talos volume as a machine configuration defines it: a system, user, raw or swap volume. */
 export interface WantedVolume {
   name: string;
   /** Label of its partition. */

@@ -41,7 +41,10 @@ export async function readLonghornState(kubectl: Kubectl): Promise<LonghornState
   return { policy, replicas, volumes, nodes };
 }
 
-/** @param others the other nodes that are ready and not cordoned */
+/**
+ * Predicts whether Longhorn's drain policy lets a node be drained, or keeps it for the replicas on it.
+ * @param others the other nodes that are ready and not cordoned
+ */
 export function longhornOutlook(state: LonghornState, node: string, others: string[]): BudgetOutlook {
   const { policy, volumes } = state;
   const byVolume = Map.groupBy(state.replicas, ({ spec }) => spec.volumeName);

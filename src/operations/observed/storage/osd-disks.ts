@@ -101,7 +101,8 @@ export function possibleOsds(disk: SeenDisk, osds: readonly Osd[], staying: read
 }
 
 /**
- * Returns whether Talos shows a logical volume on other disks. Counting does not tell which disk's OSD was purged.
+ * Returns whether Talos shows an OSD's logical volume on other disks than `disk`. The number of LVM disks can't tell
+ * that, because the disk of a purged OSD is still among them.
  * @param path `/dev/<group>/<volume>`
  */
 function isElsewhere(path: string, disk: SeenDisk, others: readonly SeenDisk[]): boolean {

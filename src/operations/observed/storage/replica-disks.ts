@@ -1,7 +1,8 @@
 /**
- * Decides whether a disk without a Talos volume can have Longhorn replicas. They stay on a disk that was unmounted, and
- * those of a detached volume even stay healthy.
- * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/monitor/disk_monitor.go, controller/node_controller.go.
+ * Decides whether a disk without a Talos volume can have Longhorn replicas. Replicas stay on an unmounted disk, and
+ * Longhorn even reports them as healthy while their volume is detached.
+ * Source: github.com/longhorn/longhorn-manager, v1.12.1: controller/monitor/disk_monitor.go,
+ * controller/node_controller.go.
  */
 import { type Kubectl, listType } from "../../clients/kubectl.ts";
 import type { SeenDisk } from "./disk-contents.ts";

@@ -16,16 +16,15 @@ export interface SnapshotClass extends KubernetesObject {
   parameters?: { type?: string };
 }
 
-/**
- * Returns the StorageClass for a backup's cache or copy of a PVC; undefined (the default class) if its PV is static.
- */
+/** Returns the StorageClass for a backup's cache or copy of a PVC; undefined (the default class) for a static PV. */
 export function classBeside(claim: ClaimObject): string | undefined {
   return isStatic(claim) ? undefined : claim.spec.storageClassName;
 }
 
 /**
  * Returns whether a driver accepts snapshot classes, but never finishes a snapshot. Proxmox CSI needs the password of
- * `root@pam` for that, and has an API token. Source: github.com/sergelogvinov/proxmox-csi-plugin: docs/volumesnapshot.md.
+ * `root@pam` for snapshots, but only has an API token.
+ * Source: github.com/sergelogvinov/proxmox-csi-plugin: docs/volumesnapshot.md.
  */
 export function lacksSnapshots(driver: string): boolean {
   return driver === "csi.proxmox.sinextra.dev";

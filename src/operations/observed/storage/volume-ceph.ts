@@ -56,6 +56,7 @@ export function isCephDriver(driver: string): boolean {
   return /(^|\.)(rbd|cephfs|nfs)\.csi\.ceph\.com$/.test(driver);
 }
 
+/** Returns the nodes that hold the monitors and pools of each Ceph cluster, and the volumes that depend on them. */
 export async function readCeph(kubectl: Kubectl, volumes: UsedVolume[], nodes: StorageNode[]): Promise<VolumeCopies> {
   const all = await listType<CephCluster>(kubectl, "cephclusters.ceph.rook.io");
   // Match by `clusterID`, which is the cluster's namespace, except for RADOS namespaces and subvolume groups. Without a
@@ -207,7 +208,7 @@ function spreadOf(spec: CephCluster["spec"], subject: string, wanted: number): S
   return { storage: "Ceph", unit: "copies", subject, wanted, least: wanted, tolerations: cephTolerations(spec) };
 }
 
-/** @param name stands in for the volumes if there are none, as for buckets */
+/** @param name is listed instead of the volumes if there are none, as for an object store */
 function usersOf(volumes: UsedVolume[], name: string): Pick<Holding, "driver" | "volumes"> {
   return { driver: cephDriver, volumes: volumes.length > 0 ? volumes.map(({ label }) => label) : [name] };
 }

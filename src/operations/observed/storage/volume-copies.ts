@@ -1,4 +1,4 @@
-/** Observes where the copies of each volume are. The number of requests does not depend on the nodes or volumes. */
+/** Finds the nodes that hold the data of each PersistentVolume, with a fixed number of requests. */
 import { keepsPodsAway } from "../../../model/scheduling.ts";
 import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
 import type { ClaimObject, NodeObject, VolumeObject } from "../../clients/objects.ts";
@@ -22,8 +22,8 @@ import {
 const shareDrivers: readonly string[] = ["nfs", "nfs.csi.k8s.io", "smb.csi.k8s.io"];
 
 /**
- * Drivers whose data is on the hypervisor or on a server. Keep the order: a pod's spec contains this list, so any
- * change restarts that pod.
+ * Drivers whose data is on the hypervisor or on a server. Keep the order: a pod that manages downstream clusters has
+ * this list in its spec, so any change restarts that pod.
  */
 export const remoteDrivers: readonly string[] = [
   ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", "nfs.csi.k8s.io", "smb.csi.k8s.io"],
@@ -42,6 +42,7 @@ export interface NodeVolumes extends VolumeCopies {
 }
 
 /**
+ * Locates the data of all volumes: in Longhorn, in Ceph, on a single node, or on a file server in the cluster.
  * @param offline nodes that count as not ready. @default none
  * @throws Error if Kubernetes does not answer one of the requests
  */
@@ -110,7 +111,7 @@ export interface ClaimCopies {
   volumes?: VolumeObject[];
 }
 
-/** Needs one request if the cluster has no PVC. @throws Error if Kubernetes does not answer one of the requests */
+/** Returns all PVCs, and the nodes that hold their data. @throws Error if a request to Kubernetes fails */
 export async function readClaimCopies(kubectl: Kubectl): Promise<ClaimCopies> {
   const claims = await listObjects<ClaimObject>(kubectl, "persistentvolumeclaims", "--all-namespaces");
   const volumes = claims.length > 0 ? await listObjects<VolumeObject>(kubectl, "persistentvolumes") : [];
@@ -196,8 +197,8 @@ function localCopies(volume: SpecifiedVolume, nodes: StorageNode[]): VolumeCopie
 }
 
 /**
- * Returns the only node that can use a volume. Drivers name it with their own labels, such as `openebs.io/nodename`. The
- * node can already be deleted, and its label can be shorter than its name.
+ * Returns the only node that can use a volume. Drivers select the node by their own labels, such as
+ * `openebs.io/nodename`, whose value can be shorter than the node's name. If the node was deleted, returns that value.
  */
 function pinnedNode({ nodeAffinity, local }: VolumeObject["spec"], nodes: readonly LabeledNode[]): string | undefined {
   const pinned = (nodeAffinity?.required?.nodeSelectorTerms ?? []).map(

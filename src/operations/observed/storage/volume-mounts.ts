@@ -65,7 +65,7 @@ export async function readUserVolumes(node: NodeAddress, talosctl: Client): Prom
 }
 
 /**
- * Returns the mount points of those folders whose files can be on a disk that is not mounted, by folder.
+ * Finds the folders whose files may be on a volume that is not mounted, and maps each to that volume's mount point.
  * @throws Error if the node does not answer
  */
 export async function readUnmounted(
@@ -108,7 +108,7 @@ export async function readVolumeFolders(node: NodeAddress, talosctl: Client): Pr
 }
 
 /**
- * Returns Talos' errors by the ID of the volume, except for user volumes, which count for the node's health.
+ * Returns Talos' errors by the ID of the volume, except for user volumes, which the health check already reports.
  * @throws Error if the node does not answer
  */
 export async function readOtherFailures(node: NodeAddress, talosctl: Client): Promise<Map<string, string>> {

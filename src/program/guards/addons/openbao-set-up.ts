@@ -1,5 +1,6 @@
 /**
- * Warns about an edit of `selfSetUp`, which OpenBAO only runs at its first start. Orrery has no login to read its roles.
+ * Warns if an edit of the setting `selfSetUp` changes OpenBAO's certificate roles, because OpenBAO only applies it at
+ * its first start. It compares with the state, because Orrery has no login to read the live roles.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan } from "../../../addons/addon.ts";

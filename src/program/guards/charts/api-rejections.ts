@@ -22,7 +22,7 @@ export interface RunChange {
   onlyAddsKinds?: boolean;
 }
 
-/** Returns the checks with a refusal for each final objection. @param others all changes outside of charts */
+/** Adds a refusal to each check for its final objections. @param others the run's changes outside of charts */
 export function settled(checks: readonly CheckedRelease[], others: () => RunChange[]): CheckedRelease[] {
   const changes = checks.some(({ objections }) => objections?.length)
     ? [...others(), ...checks.flatMap(changesOf)]
@@ -54,8 +54,9 @@ function changesOf({ release, changes, isComplete, objections = [], firstHooks =
 }
 
 function isFinal(objection: Objection, release: PlannedRelease, changes: readonly RunChange[]): boolean {
-  // Keep the objection open for a chart from Git, because the commit can contain any other change. Argo CD, Flux and
-  // Sveltos also retry, so a deletion at the end of the run, or an object that a controller creates later, can help.
+  // An objection to a chart from Git is never final, because the same commit can remove its cause. If Pulumi hands the
+  // chart to Argo CD, Flux or Sveltos, only an objection from admission rules can be final. These tools retry, so a
+  // deletion at the end of the run, or an object that a controller creates later, can resolve the others.
   if (release.source === "git" || (release.source === "object" && objection.reads !== "rules")) return false;
   return !changes.some((change) => canPrecede(change, release, objection) && canResolve(change, release, objection));
 }

@@ -86,8 +86,8 @@ function breakingProblems(
       if (runs && !wasPrevented) return [];
       return located(stack, each, {
         message: `does not work in cluster ${each.cluster ?? plan.facts.name}: ${effect}`,
-        // Don't suggest `allowBreaking` in this case, because the run would delete the object that prevents the
-        // failure.
+        // Don't suggest `allowBreaking` if a deployed object prevents the failure, because the run would delete that
+        // object.
         hint: wasPrevented
           ? `${hint}${holdBack}`
           : `${hint}; to deploy it anyway, set ${each.clusterPath}.allowBreaking to true`,
@@ -146,16 +146,19 @@ function pathHint(chart: PlannedChart, from: string, between: string | undefined
   return `${command}${way}: set it in ${setting}; ${neverRan}`;
 }
 
-/** Returns the versions that this `up` begins to install. A killed run does not store them in their resources. */
+/**
+ * Returns the versions that this `up` begins to install. They are stored separately, because a killed run doesn't
+ * update the Helm releases in the state.
+ */
 export function startedCharts(plan: ChartsPlan, deployed: Deployed): Record<string, string> | undefined {
   const own = changedCharts(guardedCharts(plan), storedCharts(deployed)).filter(({ cluster }) => !cluster);
   return own.length > 0 ? Object.fromEntries(own.map(({ addon, chart }) => [addon, chart.version])) : undefined;
 }
 
 /**
- * Refuses a chart that cannot go from its running version to the planned one.
- * Only asks the cluster if `up` changes a chart. Without an answer, each version in the state counts.
- * Warns about the manual upgrades and rollbacks that `up` reverts.
+ * Refuses a chart that cannot go from its running version to the planned one. It only asks the cluster if `up` changes
+ * a chart. If the cluster doesn't answer, the step must be allowed from every version that the state has for the chart.
+ * It also warns if `up` reverts a manual upgrade or rollback.
  */
 export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed: Deployed): Promise<Finding[]> {
   const [stored, finished] = [storedCharts(deployed), finishedCharts(deployed)];

@@ -1,4 +1,6 @@
-/** Passes the checks of charts from the preview of `orrery up` to its update. They stay in memory, because of their secrets. */
+/**
+ * Caches the chart checks from the preview of `orrery up` for its update. They contain secrets, so they stay in memory.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { observe } from "../../../model/observation.ts";
 import type { ChangedRelease } from "../../charts/changed-releases.ts";
@@ -10,7 +12,7 @@ const longestAgeMs = 5 * 60_000;
 export class CheckMemory {
   private readonly entries = new Map<string, { inputs: unknown; timeMs: number; renew: ReleaseCheck["renew"] }>();
 
-  /** Renews an earlier check that had the same inputs and found no obstacle, or else calls `check`. */
+  /** Reuses the rendering and dry run of a recent, clean check with the same inputs, or else calls `check`. */
   async checked(
     release: ChangedRelease,
     context: ReleaseContext,

@@ -98,7 +98,9 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
   }
 }
 
-/** Ignores the fields that the chart generates, in which `repeated` differs from `first`. */
+/**
+ * Compares two renderings. It ignores the fields that a chart generates, which differ between `first` and `repeated`.
+ */
 function isSameRendering(first: KubernetesObject[], next: KubernetesObject[], repeated = first): boolean {
   const shapeOf = (objects: KubernetesObject[]): string[][] =>
     objects.map((each, index) => [idOf(each), ...differences(first[index] ?? each, each).map(({ path }) => path)]);

@@ -38,7 +38,7 @@ export async function compareRelease(
   { rendered, doubt, missingKinds = [], rendersSame, ...others }: Renderings,
 ): Promise<ReleaseCheck> {
   const { namespace, application } = release;
-  // A CRD that moves from the templates to the folder `crds` must not count as wanted, because Helm deletes it.
+  // A CRD that moves from the templates to the folder `crds` must count as deleted, because Helm deletes it.
   const definitions = appliedDefinitions(release, archive).filter(
     ({ metadata }) => !others.previous?.some((each) => isDefinition(each) && each.metadata.name === metadata.name),
   );

@@ -100,8 +100,8 @@ async function kindWarnings(
 }
 
 /**
- * Returns whether the installation is retried until a missing kind exists. Argo CD and Sveltos retry until another tool
- * has installed a kind, but no such tool runs without a network and DNS.
+ * Returns whether the installation is retried until a missing kind exists. Argo CD and Sveltos do retry. That doesn't
+ * help the CNI or DNS add-on, because the tool that installs the kind can't run without those two.
  */
 function isRetried({ name, neighbors, cluster }: PlannedRelease): boolean {
   const { delivery, provides = [] } = neighbors.find((each) => each.name === name) ?? {};

@@ -58,6 +58,10 @@ interface CheckOptions {
   awaitsCompose?: boolean;
 }
 
+/**
+ * `check` renders each changed release and compares it with the cluster. Before an update, `protect` then annotates the
+ * PVCs of the releases that were refused or not fully checked.
+ */
 export class ReleaseGuard {
   private readonly plan: ChartsPlan;
   private readonly deployed: Deployed;
@@ -65,7 +69,7 @@ export class ReleaseGuard {
   private readonly clusters = new Map<string | undefined, Promise<ReleaseCluster | undefined>>();
   private checked: CheckedRelease[] = [];
 
-  /** Set if the findings depend on whether `compose` adds resources, which can resolve an objection of the cluster. */
+  /** Set if the findings depend on whether `compose` adds resources, because they could fix an error of the dry run. */
   postponed?: (hasOwnResources: boolean) => Promise<Finding[]>;
 
   /** @param folder of the project */

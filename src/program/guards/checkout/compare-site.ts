@@ -1,7 +1,7 @@
 /**
- * Compares the files of a stack in this Git checkout with the deployed files. This guard is frozen, and gets no further
- * rules: Git can't show whether a deployed change was dropped on purpose, so each rule for one history misjudges
- * another. If it refuses a history, `docs/ci.md#work-in-a-team` describes what the user can do.
+ * Compares a stack's files in this Git checkout with the deployed files, to detect a checkout that would undo deployed
+ * changes. Don't add further rules: Git can't show whether a change was dropped on purpose, so a rule that fits one
+ * history misjudges another. `docs/ci.md#work-in-a-team` tells users what to do after a refusal.
  */
 import type { Checkout, DeployedContent, DeployedFiles, SiteCommit } from "../../../model/checkout.ts";
 import { GitError, GitHistory } from "../../read/git-history.ts";
@@ -39,6 +39,7 @@ export async function pinCheckout(site: string, stacks: string[]): Promise<GitHi
   return git;
 }
 
+/** Returns the deployed changes that this checkout lacks, and the record of this checkout for the next comparison. */
 export async function compareSite(
   stack: string,
   git: GitHistory,
@@ -122,8 +123,8 @@ async function compareFiles(
 }
 
 /**
- * Compares a checkout in the clone that last deployed. That clone may replace its own deployed changes, but not those
- * of another clone or of the default branch.
+ * Compares a checkout in the clone that last deployed. That clone may undo changes that it deployed itself. It must
+ * keep those that another clone deployed, or that the default branch has.
  */
 async function ownDifference(
   files: FileVersions,
@@ -171,8 +172,8 @@ async function reviewedDifference(
 }
 
 /**
- * Decides whether missing content proves that a checkout is older. It only does if the checkout's history reaches back
- * to the deployment.
+ * Decides whether missing content proves that a checkout is older. That needs a history in common with the deployed
+ * commit. Otherwise, the result is only a warning.
  */
 async function otherDifference(files: FileVersions, lacking: string[], content: DeployedContent): Promise<Difference> {
   const { root, recent } = content;

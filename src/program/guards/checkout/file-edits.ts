@@ -7,7 +7,7 @@ import { sha256 } from "../../../util/checksums.ts";
 import { absent, type FileVersions, isStackFile, untracked } from "./file-versions.ts";
 import { unformattedHash } from "./ignore-formatting.ts";
 
-/** Omits the keys that Pulumi adds by itself, such as `encryptionsalt`. An invalid file has no settings. */
+/** Parses a stack file without the keys that Pulumi adds, such as `encryptionsalt`. An invalid file gives `{}`. */
 export function settingsIn(text: string): Record<string, unknown> {
   try {
     const { config, environment, main } = parseStackYaml(text) as Record<string, unknown>;
@@ -37,7 +37,10 @@ export async function editsOf(files: FileVersions, path: string, shared: string)
   return { ...edits, unformatted: unformattedHash(path, await files.text(path, files.of(path).current)) };
 }
 
-/** Returns whether a file has all edits together, or has had them in a version that the deployment did not replace. */
+/**
+ * Returns whether the current version of a file has all the deployed edits, or an earlier version had them. Versions
+ * that the deployed one had already replaced don't count.
+ */
 export async function hasEdits(files: FileVersions, path: string, edits: FileEdits): Promise<boolean> {
   const { base, paths, hash, unformatted, replaced } = edits;
   if (!(await files.git.isAncestor(base, files.selection.commit))) return false;

@@ -18,17 +18,16 @@ export interface CheckoutComparison {
   verdicts: Verdict[];
   warnings: string[];
   /**
-   * Whether `up` must store this checkout's file hashes, because other clones with the same files can be refused until
-   * then.
+   * Whether `up` must store this checkout's file hashes, because until then, other clones with the same files could be
+   * refused as older.
    */
   needsRecord: boolean;
 }
 
 interface ComparisonOptions {
   /**
-   * Whether the run is a recovery. A checkout that lacks deployed changes then only causes a warning, because they
-   * may have been lost too.
-   * @default false
+   * Whether the run is a recovery. A checkout that lacks deployed changes then only causes a warning, because the
+   * checkout that had those changes may be lost too. @default false
    */
   isRecovery?: boolean;
   /** Environment variables. @default those of this process */

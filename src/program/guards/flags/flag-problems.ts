@@ -19,8 +19,9 @@ export function isOfOrrery(urn: string): boolean {
 }
 
 /**
- * Returns whether the command line shows that the run deletes all resources. A destroy with `--target` never does: it
- * misses the components that the program creates during the destroy, and the engine then writes an invalid state.
+ * Returns whether the command line shows that the run deletes all resources. A destroy with `--target` never counts,
+ * because it misses the components that the program creates during the destroy, and the engine then writes an invalid
+ * state.
  */
 export function destroysAll({ verb, selection }: EngineCommand, urns: readonly string[]): boolean {
   return verb === "destroy" && !selection.excludesProtected && namesNone(selection, urns);

@@ -1,6 +1,6 @@
 /**
- * Keeps the outputs of a stack if a run leaves out some of its resources, like those of a failed run. They are derived
- * from the plan, so other stacks and the next run would treat the skipped changes as deployed.
+ * Keeps a stack's previous outputs if `--target` or `--exclude` skips resources, as a failed run does. New outputs are
+ * derived from the plan, so other stacks and the next run would treat the skipped changes as deployed.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { isPartial } from "../../../model/selection.ts";
@@ -13,9 +13,8 @@ import type { OwnProgram } from "../../options.ts";
 import { isOfOrrery, leavesOut } from "./flag-problems.ts";
 
 /**
- * Must be called before the stack's resources are constructed.
- * @returns a function to call after their construction, which returns whether the outputs must keep their values, and
- * tells the user
+ * Tracks which resources the run skips. Call it before any resource is constructed.
+ * @returns a function to call after the last one. It returns whether the outputs must keep their values, and logs that
  */
 export async function watchOmissions(state: StoredResources, own?: OwnProgram): Promise<() => boolean> {
   const command = engineCommand();

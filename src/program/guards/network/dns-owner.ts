@@ -1,6 +1,7 @@
 /**
- * Keeps the site ID, which is part of the default TXT owner ID, from changing the owner of a running external-dns, such
- * as that of an imported cluster. external-dns would no longer update its DNS records.
+ * Refuses to give a running external-dns, as in an imported cluster, another TXT owner ID, because it would no longer
+ * update its DNS records. That can happen without an edit of the add-on, because the default owner ID includes
+ * `siteId`.
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { defaultOwner } from "../../../addons/external-dns.ts";

@@ -37,8 +37,9 @@ const components: Component[] = [
 ];
 
 /**
- * Checks that a joining control plane node would not deploy another network plugin or kube-proxy. With Orrery's Cilium,
- * the check is skipped: no node keeps an imported configuration, and patches cannot change the plugin or kube-proxy.
+ * Checks that a joining control plane node would not deploy another network plugin or kube-proxy. Clusters with
+ * Orrery's Cilium need no check, because none of their nodes keeps an imported configuration, and patches can't change
+ * these components there.
  * @param replaced node that this run installs again, although it can still answer
  * @returns a refusal if a control plane would deploy other components than the cluster has
  */

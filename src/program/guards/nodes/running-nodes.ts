@@ -14,10 +14,12 @@ import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts"
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
- * Compares a plan with the running nodes.
+ * Checks the VMs of planned nodes that exist, but are not in the state. An unconfigured VM is the leftover of an
+ * interrupted `up`, and is created again unless its disks can have data. A VM that rejects the cluster's credentials is
+ * refused.
  * @param start starts a VM that is off; undefined in a preview
  * @param groups of hosts. @default all hosts have the same endpoint
- * @returns the findings, and the VMs that an interrupted `up` has created, but that are neither in the state nor configured
+ * @returns the findings, and those leftovers
  */
 export async function checkRunningNodes(
   stack: string,

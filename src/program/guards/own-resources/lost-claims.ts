@@ -15,8 +15,8 @@ import {
 import type { Step } from "../../../operations/hooks/guard-hooks.ts";
 
 /**
- * Returns a function that returns why a deletion is refused. With `replacement`, the step is the creation that begins a
- * replacement. It has the new Kubernetes provider, which can point at another cluster.
+ * Creates a check that refuses a deletion if it would delete bound PVCs. With `replacement`, it checks the creation
+ * that begins a replacement. That step has the new Kubernetes provider, which can point at another cluster.
  */
 export function claimLossReader(
   objects: ProgramObjects,

@@ -31,8 +31,8 @@ import { hasStoredHooks } from "./stored-hooks.compat.ts";
 import { watchObjects } from "./watch-objects.ts";
 
 /**
- * Adds the guarding hooks. Call it in every run, before any resource: Pulumi needs the hooks to delete a resource that
- * is no longer planned.
+ * Adds hooks that refuse to delete PVCs, and to give an object a second owner. Call it in every run, before any
+ * resource: Pulumi needs the hooks to delete a resource that is no longer planned.
  * @param folder of the project
  */
 export function guardOwnResources(folder: string, state: Promise<StoredResources> = readOwnState()): void {
@@ -73,8 +73,8 @@ export function guardOwnResources(folder: string, state: Promise<StoredResources
     objects.deleted.add(step.urn);
     if (!run.isUpdate()) return undefined;
     if (!(await isKept(objects, step))) return lossOf(step).catch(withWayOut(objects, step));
-    // Check here too: a destroy can delete this resource even though the stack's deletion guard (the resource whose
-    // hook protects the stack) refuses the destroy.
+    // The program still has this resource, so the run is a destroy. If that destroy is refused, keep the PVCs here too,
+    // because Pulumi can delete this resource despite the deletion guard's refusal.
     const refusal = await run.destroyProblem();
     return refusal && (await lossOf(step)) && refusal;
   });

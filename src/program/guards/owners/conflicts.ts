@@ -30,9 +30,9 @@ type Obstacle =
 export interface Conflict {
   /** Names what was found: `Helm release longhorn-system/longhorn (chart longhorn 1.9.2)`. */
   subject: string;
-  /** True if it has another name or namespace than the add-on, and keeps running next to it. @default false */
+  /** True if the existing installation has another name or namespace, so that both would run. @default false */
   isElsewhere?: boolean;
-  /** True if it is elsewhere, and shares nothing with the add-on. @default false */
+  /** True if the two installations have different names or namespaces, and share no objects. @default false */
   isHarmless?: boolean;
   obstacle?: Obstacle;
 }

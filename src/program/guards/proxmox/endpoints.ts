@@ -1,4 +1,4 @@
-/** The guards of the endpoints of Proxmox VE. They run before a stack creates its providers. */
+/** Guards for the Proxmox VE API endpoints, which run before a stack creates its providers. */
 import { orrery } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { type Finding, finding, refusals } from "../../../model/findings.ts";

@@ -22,8 +22,8 @@ export async function hostDecisions(api: Client, plan: ClusterPlan, warn: Warn):
 
 /**
  * Returns a decision if the VM ID that owns proxmox-csi's volumes is still free. Orrery's token can't reserve the ID,
- * because it only creates VMs in its pool. The user reserves it by creating an empty placeholder VM. If Proxmox VE
- * forbids the ID, no guest can get it, so there is nothing to decide.
+ * because it only creates VMs in its pool. The user reserves it by creating an empty placeholder VM. If the ID is
+ * outside the range that Proxmox VE allows, no guest can get it, so there is nothing to decide.
  */
 async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);

@@ -1,4 +1,4 @@
-/** Finds what would make Proxmox VE refuse new objects after `up` has created others. */
+/** Finds reasons why Proxmox VE would reject new VMs or their HA settings, so that `up` doesn't fail halfway. */
 
 import { settingsPlace } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";

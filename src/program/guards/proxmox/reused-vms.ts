@@ -1,6 +1,6 @@
 /**
- * Decides what a run does about VMs that are no longer at their ID. The program refuses a state that still acts on
- * another guest's ID, and `orrery` corrects that state first. Pure functions.
+ * Decides what a run does about VMs that are no longer at their ID. If a resource in the state has the ID of another
+ * guest, the program refuses the run. `orrery up` first corrects such a state. Pure functions.
  */
 
 import { correctionHint, needsRealCluster, orrery, qm, stackFileCommand } from "../../../config/command-name.ts";
@@ -14,7 +14,7 @@ import { copiesOf, describeGuest, foreignGuestIn, type IdentifiedVms } from "../
 
 export type VmDecision =
   | { action: "keep" }
-  /** The stack file must change first. `isTaken`: another guest has an ID that the state acts on. */
+  /** The stack file must change first. `isTaken`: another guest has the VM ID of a resource in the state. */
   | { action: "refuse"; problem: string; isTaken: boolean }
   /** The resources must leave the state, without a request to Proxmox VE. */
   | { action: "drop"; finding: string }
@@ -74,8 +74,8 @@ export function decideVm({ claim, ownership }: OwnedVm<StackClaim>, stack: strin
   }
   if (!isAdopted) return leave(`${finding}, which stays; delete it yourself, or it can join the cluster again`);
   if (urns.length === 0) return { action: "keep" };
-  // Behind another API endpoint, drop the resources: that endpoint has its own Pulumi provider, which takes the
-  // existing VM over when it creates the resource.
+  // If the VM was restored behind another API endpoint, drop the resources: that endpoint has its own Pulumi provider,
+  // which takes the existing VM over when it creates the resource.
   const isSameEndpoint = isSameVm(guest, { vmId: guest.vmId, host: claim.host });
   return isSameEndpoint ? { action: "adopt", finding, guest } : { action: "drop", finding };
 }
@@ -97,7 +97,7 @@ export function twinProblem(decisions: readonly VmDecision[]): string | undefine
   return problems.size > 0 ? [...problems].join("\n") : undefined;
 }
 
-/** Returns a warning for each running VM that descends from a node's VM. */
+/** Returns a warning for each running VM that was cloned or restored from a node's VM. */
 export function copyWarnings({ claim, ownership }: OwnedVm, seen: IdentifiedVms): string[] {
   const copies = ownership.kind === "own" ? copiesOf(claim, ownership.guest, seen) : [];
   return copies

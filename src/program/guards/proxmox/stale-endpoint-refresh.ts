@@ -11,7 +11,7 @@ import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
 
 type Nodes = Pick<Deployed, "nodes">;
 
-/** Returns the nodes for which the state has a VM from behind another endpoint than that of their planned host. */
+/** Returns the nodes whose stored VM is behind a different endpoint than their planned host, and so isn't theirs. */
 export function misreadNodes({ nodes }: Nodes, server: ProxmoxServer): [string, DeployedNode][] {
   return [...nodes].filter(([, { vmName, host = "", plannedHost = "" }]) => {
     return vmName !== undefined && separation(server, [host, plannedHost]) !== undefined;
@@ -45,7 +45,8 @@ export function unseenVmProblem(planned: readonly NodePlan[], { nodes }: Nodes, 
 }
 
 /**
- * Returns warnings for VMs that exist although they have left the state. The provider takes such a VM over when it creates it.
+ * Returns warnings for VMs that exist although they have left the state. When `up` creates the resource, the provider
+ * adopts the existing VM.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmox/nodes/vms/vms.go (`CreateVM`).
  */
 export function droppedVmWarnings({ nodes }: Nodes, guests: readonly Guest[]): string[] {

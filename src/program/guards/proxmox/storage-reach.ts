@@ -18,7 +18,7 @@ import { expectedSecrets } from "../../plan/secrets.ts";
 import { volumeStorages } from "../../plan/volume-storages.ts";
 import { featureChecks } from "../feature-checks.ts";
 
-/** The content types of a storage that a token must not reach, as words. */
+/** The content types of a storage that a token must not be able to read or delete, with their names for messages. */
 export const exposed: Record<string, string> = {
   backup: "backups",
   images: "VM disks",
@@ -32,7 +32,7 @@ type Warn = (text: string) => void;
 
 /**
  * Returns an open decision (a risk that the user must fix, or accept in `acceptRisks`) for each API token in the
- * cluster that reaches more than it needs. A host that is down is skipped.
+ * cluster that can read or delete backups or disks that it doesn't need. A host that is down is skipped.
  */
 export async function storageDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const decisions: Decision[] = [];
@@ -78,8 +78,9 @@ export async function reachOfOwnToken(api: Client, storage: string, hosts: strin
 }
 
 /**
- * Returns a decision if Orrery's own token can delete backups or disks, through the role that older scripts of
- * `orrery tokens` granted. The current script does not revoke that role, because another site can share the user.
+ * Returns a decision if Orrery's own token can delete backups or disks, through the role OrreryImages. `orrery tokens`
+ * prints a script that sets up the token. Older versions of that script granted the role, and the current one doesn't
+ * revoke it, because another site can share the user.
  */
 export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const { config, shared, facts } = plan;
@@ -100,8 +101,8 @@ export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Wa
       if (!reach.isKnown || reach.value.length === 0) continue;
       const account = (await group.account?.()) ?? "<user>";
       const user = account.replace(/!.*/, "");
-      // Skip a Proxmox VE user whose tokens are also used by pods. They need the privilege, and have their own
-      // decisions.
+      // Skip a Proxmox VE user whose tokens are also used by pods. Those tokens need the privilege, and
+      // `storageDecisions` covers them.
       if (expectedSecrets(plan).some(({ secret }) => secret?.tokenId?.startsWith(`${user}!`))) continue;
       const risk = `${account} can read and delete the ${reach.value.join(" and ")} on ${storage}, and only \`images --prune\` needs that`;
       const script = orrery(account === user ? "tokens" : `tokens --token-id ${shellWord(account)}`);

@@ -24,7 +24,7 @@ type Owned = readonly OwnedVm<StackClaim>[];
 
 /**
  * Refuses a run whose VMs were lost, cloned or restored under another ID.
- * @throws RunError if the state acts on another guest's ID, or if `up` would create a twin
+ * @throws RunError if a resource in the state has another guest's ID, or if `up` would create a second VM for a node
  */
 export async function guardLostVms(stack: string, deployed: Deployed, owned: Owned, isDestroy: boolean): Promise<void> {
   const decisions = owned.map((vm) => decideVm(vm, stack, isDestroy));
@@ -34,7 +34,7 @@ export async function guardLostVms(stack: string, deployed: Deployed, owned: Own
   await enforceOnPlan(stack, "lost-vms", refusals(twinProblem(decisions)));
 }
 
-/** Returns the cluster with the records that this run stores first, and that its guards use. */
+/** Adds the VM records as of the start of this run to `deployed`. The guards use them, and the run stores them. */
 export function withVmRecords<T extends Deployed>(deployed: T, ownVms: OwnVms, owned: Owned, plan: ClusterPlan): T {
   const planned = plannedVms(plan);
   const vmRecords = recordsAtStart(deployed, owned, planned);

@@ -56,8 +56,8 @@ export async function withChartProviders(
 ): Promise<PlatformChange> {
   const { before, cluster, hasNewChart } = change;
   const withdrawn = new Map(withdrawalsOf(change).map((each) => [idOfObject(each.object), each]));
-  // Only a manifest in the state has a hook that keeps it once a Helm release has adopted it. Git prunes the object, and
-  // Helm deletes it with its old release.
+  // An object that moves into a chart only survives if it was a manifest in the state, whose delete hook then keeps it.
+  // Argo CD or Flux would prune an object from Git, and Helm would delete one with its old release.
   const survives = (object: KubernetesObject, { source, application }: PlannedRelease): boolean => {
     const old = withdrawn.get(idOfObject(object));
     if (!old) return true;

@@ -27,7 +27,7 @@ export interface Delivered {
   /** @default it has no chart, or the values are unknown */
   values?: Values | undefined;
   objects: readonly KubernetesObject[];
-  /** True if its chart changes without a step of Pulumi for that cluster. @default false */
+  /** True if no Pulumi resource changes its chart, so that no hook can refuse the change. @default false */
   hasNoHooks?: true;
   /** The objects of its Helm release, as Pulumi's provider lists them. @default unknown */
   resourceNames?: Record<string, string[]> | undefined;
@@ -49,7 +49,7 @@ export interface PlatformChange {
   stored?: { ofOrrery: ReadonlySet<string>; ofProgram: ReadonlySet<string> };
 }
 
-/** The objects that `render` last wrote to Git. The state has nothing of what only Git manages. */
+/** The objects that `render` last wrote to Git. The state lacks the objects that only Git manages. */
 export interface InGit {
   /** For Argo CD and Flux in the stack's own cluster, by add-on. */
   addons: ReadonlyMap<string, readonly KubernetesObject[]>;

@@ -51,6 +51,7 @@ export function releasesOwning(withdrawals: readonly Withdrawal[], live: Live): 
   return found.flatMap((each) => originOf(each).release?.name ?? []);
 }
 
+/** Returns the live objects that a withdrawal breaks, unless the same change deletes them or leaves an alternative. */
 export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Live): User[] {
   const { object: provider, rule, isDeclared } = withdrawal;
   const kinds = [provider.kind, ...(rule.alternatives ?? [])];
@@ -73,8 +74,8 @@ export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Li
   const lossOf = (object: KubernetesObject): Loss | undefined =>
     rule.lossOf(object, provider, remainder) && rule.lossOf(object, current, remainder);
   const examined = byId(rule.typesFor(provider).flatMap((type) => live.get(type) ?? []));
-  // Admission adds the default class to a pod, but the next pod wouldn't get it. So only the template in the pod's
-  // owner counts.
+  // Check the owner instead of an object that is derived from it. For example, admission adds a default class to a pod,
+  // which the next pod from the same template wouldn't get.
   const isLeftToOwner = (object: LiveObject): boolean =>
     ownersOf(object)
       .flatMap((id) => examined.get(id) ?? [])
@@ -151,8 +152,8 @@ function asStored(object: KubernetesObject): KubernetesObject {
 }
 
 /**
- * Returns whether a user created the object. Controllers create many objects themselves, and objects in the add-on's
- * namespace are left to that namespace's guard.
+ * Returns whether a user created the object. Controllers create many objects themselves, and the guard against deleting
+ * the add-on's namespace already covers the objects in it.
  */
 function isOfUser(object: LiveObject, { addon }: Withdrawal, { before }: PlatformChange): boolean {
   const own = before.find(({ name }) => name === addon)?.namespace ?? entryOf(addon)?.namespace.name;

@@ -30,10 +30,13 @@ export interface Withdrawal extends Provider {
   isRemoved: boolean;
 }
 
-/** Kinds whose objects have a namespace. A custom add-on also gives its namespace to the others. */
+/**
+ * Kinds whose objects have a namespace. A custom add-on also sets a namespace on cluster-scoped kinds, where it's
+ * ignored.
+ */
 const namespacedKinds = ["Gateway", "Issuer", "NetworkAttachmentDefinition", "SecretStore"];
 
-/** Returns, for each kind, how the settings `provided` and `provides` name an object of that kind. */
+/** For each kind, how the settings `provided` and `provides` name an object of that kind. */
 const capabilities: Record<string, (name: string) => string> = {
   APIService: () => "metrics",
   Controller: (group) => `crd:${group}`,

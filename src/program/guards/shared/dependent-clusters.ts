@@ -32,8 +32,8 @@ export interface Proxmox {
 const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
 /**
- * Rejects the first `up` while VMs of a cluster exist: they use the network and images of a stack `shared` with another
- * state. Destroying this one later would delete both.
+ * Refuses the first `up` of `shared` while VMs of a cluster exist, because the real state of `shared` must then be
+ * elsewhere. Destroying the new stack later would delete the network and images that these VMs use.
  * @param stacks all cluster stacks with a file. If a program defines a cluster, its VMs are found by the stack's name
  */
 export async function checkForeignVms(
@@ -71,7 +71,7 @@ export async function checkLostResources(
   const images = [...state]
     .filter(({ type, outputs }) => fileTypes.includes(type) && !hosts[String(outputs.nodeName)])
     .filter(({ outputs }) => storages[String(outputs.datastoreId)]?.shared === false);
-  // A removed host is often dead, so the clusters' states say which images are in the CD drives that cannot be read.
+  // A removed host is often dead. If a VM's CD drive can't be read, its cluster's state says which image is in it.
   const used =
     images.length > 0 ? (await filesInDrives(clusters, proxmox, await statesOfPrograms(clusters, stacks))).files : [];
   const losses = {
@@ -136,8 +136,8 @@ export async function checkUsedGroups(
 }
 
 /**
- * Reads the stacks whose files have no cluster, because a program can define it. Such a stack can also be unrelated and
- * have other keys, so one that cannot be read counts as empty.
+ * Reads the states of stacks without a cluster in their file, because a program can define one. An unreadable state
+ * counts as empty, because the stack can be unrelated, and encrypted with another key.
  * @param stacks all cluster stacks with a file
  */
 function statesOfPrograms(
@@ -166,7 +166,7 @@ export async function problemOfUsers(clusters: Clusters, proxmox: Proxmox): Prom
   return `stack "${sharedStack}" is used by ${users.join(", ")}; ${files}destroy these clusters first${leftover}`;
 }
 
-/** Keeps the boot images of former releases if VMs without a stack file can have them in their drives. */
+/** Keeps the boot images of former releases if the VMs of an unknown cluster may have them in their CD drives. */
 export async function keepUnknownImages(
   { shared, clusters }: StackFiles,
   proxmox: Proxmox,

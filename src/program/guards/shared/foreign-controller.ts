@@ -1,7 +1,7 @@
 /**
- * Keeps the program from changing an administrator's EVPN controller. A controller has no comment that could mark it as
- * Orrery's. Only the time of its creation distinguishes a foreign controller from the leftover of an interrupted `up`,
- * and only its zone shows whether another controller has taken the name.
+ * Keeps the program from changing an administrator's EVPN controller. A controller has no comment field that could mark
+ * it as Orrery's, so the checks use other evidence. A controller that was never applied can be the leftover of an
+ * interrupted `up`. One that is in the state is still Orrery's as long as Orrery's zone exists.
  */
 
 import type { ApiContext } from "../../../../components/network/api-resources.ts";
@@ -53,8 +53,8 @@ export async function checkForeignController(config: SharedConfig, context: ApiC
 }
 
 /**
- * Returns why the controller in the state is no longer Orrery's; undefined if it is, or if none exists. Proxmox VE keeps a
- * controller while a zone uses it, so one that Orrery's zone uses can only have been edited.
+ * Returns why the controller in the state is no longer Orrery's; undefined if it is, or if none exists. Proxmox VE
+ * keeps a controller while a zone uses it, so while Orrery's zone exists, the controller can't have been replaced.
  */
 export async function foreignControllerProblem(
   config: SharedConfig,

@@ -1,4 +1,4 @@
-/** Asks whether the storage fits the planned nodes. Only queries the cluster if the plan can make a difference. */
+/** Checks that the planned nodes can hold the cluster's volumes and their replicas. */
 
 import { catalogue } from "../../../catalogue/index.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
@@ -26,7 +26,7 @@ export async function checkStorageFit(
   live: Pick<LiveFacts, "volumeCopies">,
 ): Promise<Finding[]> {
   const storages = storagesOf(plan, deployed);
-  // The state does not have the labels, so any run can be the one that changes them.
+  // The state doesn't store the nodes' topology labels, so any run that sets them may change them.
   const canRelabel = plan.facts.nodes.some((node) => setsTopology(node, plan));
   const isAsked = deployed.isBootstrapped && (storages.length > 0 || canRelabel || canLoseNodes(plan, deployed));
   const seen = isAsked ? await live.volumeCopies(offlineNames(splitOffline(plan.facts.nodes))) : undefined;

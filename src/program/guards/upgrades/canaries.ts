@@ -38,8 +38,8 @@ const path = "rollout.canaries";
 
 /**
  * Decides whether the upgrade pauses, and at which nodes.
- * @param staged set if the cluster waits for another one to upgrade first (the setting `after`). Its canaries then stay
- * as they are
+ * @param staged set if the cluster waits for another one to upgrade first (the setting `after`). The deployed canaries
+ * then keep their versions
  */
 export async function pauseAtCanaries(
   stack: string,

@@ -1,6 +1,7 @@
 /**
- * Keeps the annotation prefix of a deployed external-dns. Orrery 1.2 did not set the annotation prefix of external-dns,
- * so chart 1.22 and later have used their own. A change of the prefix would delete the records of the user's objects.
+ * Keeps a deployed external-dns on its annotation prefix. Orrery 1.2 set no prefix, so with chart 1.22 or later,
+ * external-dns got that chart's new default, `newPrefix`. Switching it to Orrery's `usualPrefix` would delete the DNS
+ * records of the objects that the user has annotated with `newPrefix`.
  */
 
 import type { AddonPlan } from "../../../addons/addon.ts";
@@ -29,8 +30,8 @@ export function withDeployedPrefix(
       !["settings", "values"].some((key) => valueAt(config.addons, [name, key, "annotationPrefix"])),
   );
   return unnamed.reduce((all, { name, values: planned }) => {
-    // If the user sets the prefix by flag or variable, drop Orrery's value. The chart turns it into the flag, which
-    // overrides the variable, and external-dns exits if it gets the flag twice.
+    // Drop Orrery's `annotationPrefix` value if the user sets the prefix in `extraArgs` or `env`. The chart passes the
+    // value as a flag, which would override the user's variable, and external-dns exits if it gets a flag twice.
     if (/annotation[-_]prefix/i.test(JSON.stringify([planned.extraArgs, planned.env])))
       return withContent(all, name, ({ values: { annotationPrefix: _, ...values } }) => ({ values }));
     if (!hasNewPrefix(delivered(), name, downstream?.name)) return all;
@@ -47,7 +48,8 @@ function hasNewPrefix(objects: ReturnType<Delivered>, addon: string, cluster?: s
   const text = JSON.stringify(own.map(({ spec, data, values }) => [spec, data, values]));
   const [, prefix] = /annotationPrefix[\\"']*:[\\"'\s]*([^\\"'\s]+)/.exec(text) ?? [];
   if (prefix) return prefix === newPrefix;
-  // The newer chart can't start with `pihole-api-version`, so such an installation has never used the new prefix.
+  // With chart 1.22 or later, the flag `pihole-api-version` keeps external-dns from starting, so such an installation
+  // has never used the new prefix.
   return (
     compareVersions(own.map(chartVersionIn).find(Boolean) ?? "", "1.22") >= 0 && !text.includes("pihole-api-version")
   );

@@ -4,6 +4,7 @@ import type { ClusterPlan } from "../plan.ts";
 import { isPrivateRange, privateRanges } from "./local-names.ts";
 import { nameServersOf } from "./lookups.ts";
 
+/** The zones that the router, as the nodes' nameserver, must forward to the cluster's PowerDNS. */
 export interface Forwarding {
   cluster: string;
   zones: readonly string[];
@@ -16,8 +17,7 @@ export interface Forwarding {
 }
 
 /**
- * Returns what the nodes' nameserver must forward to PowerDNS. All private ranges are allowed as clients, because the
- * Proxmox hosts apply NAT to the queries.
+ * Plans that forwarding. All private ranges are allowed as clients, because the Proxmox hosts apply NAT to the queries.
  */
 export function forwardingOf(plan: ClusterPlan): Forwarding {
   const { zones = [], address } = offersOf(plan.config).powerdns ?? {};

@@ -9,7 +9,10 @@ import { nameServersOf } from "./lookups.ts";
 /** Ranges that may contain a DNS server: it can be a service of the cluster, or a machine in the nodes' network. */
 const openRanges: readonly string[] = ["loadBalancerRanges", "nodeSubnets"];
 
-/** Returns each range that would receive the requests for a DNS server. `key` is the name of its setting. */
+/**
+ * Returns each range of the cluster, such as its pod range, that contains a DNS server's address, so that queries would
+ * never reach that server. `key` is the name of the range's setting.
+ */
 export function hiddenNameServers<T extends { key?: string; range: Range }>(
   ranges: readonly T[],
   servers: readonly string[],

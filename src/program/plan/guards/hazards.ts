@@ -105,8 +105,8 @@ function patchHazards({ facts, config }: ClusterPlan, deployed?: MaybeObserved):
 }
 
 /**
- * Finds VMs with more cores than their host has threads. If a VM already has those cores on that host, the thread count
- * in the stack file may be wrong, so the hazard isn't new.
+ * Finds VMs with more cores than their host has threads. If the VM already has that many cores there, the hazard isn't
+ * new: the stack file's thread count may be wrong.
  */
 function threadHazards({ facts, shared }: ClusterPlan, deployed?: MaybeObserved): Hazard[] {
   return facts.nodes.flatMap(({ name, vm }) => {

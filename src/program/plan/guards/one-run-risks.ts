@@ -15,7 +15,9 @@ export function isUsedUp(key: string, stored: GuardSettings | undefined): boolea
   return isStored && !stored?.pendingRisks?.includes(key);
 }
 
-/** Returns the key that the stack file must get for this run; undefined if it has one. */
+/**
+ * Returns the key to add to `acceptRisks`, with `-run<number>` if `name` is used up; undefined if an unused key is set.
+ */
 export function missingConsent(
   name: string,
   { acceptRisks }: Pick<ClusterConfig, "acceptRisks">,

@@ -10,7 +10,10 @@ import { isUsedUp } from "./one-run-risks.ts";
 import { riskKindOf, riskKinds } from "./risk-keys.ts";
 import { waitsForVersions } from "./upgrades/known-leaks.ts";
 
-/** @param decisionsOf returns the risks that a plan asks the user to accept, for all keys with `endsWith: "plan"` */
+/**
+ * Warns about unknown keys, and about keys that are no longer needed by their rule `endsWith` in risk-keys.ts.
+ * @param decisionsOf returns the risks that a plan asks the user to accept, for all keys with `endsWith: "plan"`
+ */
 export function unusedRiskWarnings(
   { known, delivered }: Pick<Draft, "known" | "delivered">,
   plan: ClusterPlan,

@@ -72,7 +72,8 @@ export function blockedExtensions(context: ImageContext, node: NodePlan): Blocke
     const path = pathOf(extension, config, node);
     if (hardware && !has(hardware, extension)) {
       const hint = hardware === nvidiaGpu ? "pass one through with gpu or pciDevices" : "remove the extension";
-      // Without a path, this isn't an error. Bare metal gets none, because it can share its pool's extensions with VMs.
+      // Omit the path for bare metal, so that this isn't an error: the machine can share its pool's extensions with
+      // VMs.
       return { extension, missing: "hardware", needs: hardware, hint, ...(node.metal ? {} : { path }) };
     }
     if (module && !modules.includes(module)) {

@@ -5,8 +5,8 @@ import type { ClusterFacts, Deployed, NodePlan } from "../../../model/facts.ts";
 import type { NodeImage } from "../../../model/node-image.ts";
 
 /**
- * Marks a cluster as upgrading if a failed `up` has started to change the image of a node, and the stack file has
- * returned to the previous one. No resource changes then, although the node can run the other image.
+ * Marks a cluster as upgrading if a failed `up` began to change a node's image, and the user has since reverted the
+ * stack file. Pulumi then sees no change, although the node may run the new image and need a rollback.
  */
 export function withRevertedImages(deployed: Deployed, { nodes, release }: ClusterFacts): Deployed {
   const { published } = deployed.release ?? {};

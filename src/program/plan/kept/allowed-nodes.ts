@@ -1,6 +1,6 @@
 /**
- * Keeps the rule with which a deployed default-deny policy allows traffic from other nodes, and thus the external
- * requests that they forward. Removing it can cut off traffic, so the user must choose in the stack file.
+ * Keeps the rule with which a deployed default-deny policy allows traffic from other nodes, including the external
+ * requests that those nodes forward. Removing the rule can cut off traffic, so the user must choose in the stack file.
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
@@ -13,7 +13,10 @@ import type { DownstreamPlace } from "./warnings.ts";
 
 const addon = "network-policies";
 
-/** Keeps allowing those nodes, and asks the user to choose, until the stack file has the setting. */
+/**
+ * Keeps allowing those nodes, and asks the user to choose, until the stack file sets the rule's setting, such as
+ * `allowAllNodes`.
+ */
 export function withAllowedNodes(
   addons: AddonPlan[],
   config: Pick<ClusterConfig, "addons">,

@@ -1,6 +1,6 @@
 /**
- * Sets Cilium's Helm value `upgradeCompatibility` from its first minor upgrade on. Later runs read it from the deployed
- * values and keep it.
+ * Sets the Helm value `upgradeCompatibility` at Cilium's first minor upgrade, so that the chart keeps the defaults of
+ * the version that ran before. Later runs keep the deployed value.
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { deployedValue } from "../../../addons/delivery/deployed-values.ts";

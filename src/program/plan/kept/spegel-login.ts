@@ -21,8 +21,9 @@ interface Place {
 }
 
 /**
- * Returns the settings to plan the add-ons with, in which Spegel's key in `acceptRisks` says whether it runs without a
- * login. The check for unaccepted risks must not use this copy, because the user hasn't set that key.
+ * Returns a copy of the settings for planning the add-ons. In it, `acceptRisks.spegel-shares-images` says whether
+ * Spegel runs without a login. Don't use this copy to check for unaccepted risks, because the user may not have set
+ * that key.
  */
 export function withDeployedLogin(
   config: ClusterConfig,

@@ -101,7 +101,7 @@ function givenRanges(network: Extract<NetworkConfig, { mode: "external" }>, conf
   const canonical = (cidrs: string[]) => primaryFirst(cidrs, String, primary).map((cidr) => parseRange(cidr).cidr);
   const subnets = canonical(network.nodeSubnets).flatMap((cidr): Subnet[] => {
     const range = parseRange(cidr);
-    // Returns the gateway of the same family. An invalid one is reported with its own path.
+    // Use the gateway of the same family. An invalid one is reported with its own path.
     const gateway = network.gateways.find((address) => parseRange(address).family === range.family);
     return [{ family: range.family, cidr, gateway: gateway ? canonicalAddress(gateway) : "" }];
   });
@@ -125,7 +125,7 @@ function controlPlanesOf(config: ClusterConfig, stack: string): Member[] {
   return planMembers(config, config.name ?? stack).members.filter(({ role }) => role === "controlplane");
 }
 
-/** Returns the address of the first control plane. The plan of the nodes reports it if there is none. */
+/** Returns the address of the first control plane. If that node has no address, `planNodes` reports it. */
 function controlPlaneAddress(config: ClusterConfig, stack: string, nodeSubnets: Subnet[]): string {
   const [member] = controlPlanesOf(config, stack);
   const given = member && (member.metal ?? overrideOf(config, member)).addresses;

@@ -13,7 +13,7 @@ type RangeKey = "podSubnets" | "serviceSubnets";
 /** The Helm value for the user's own BGP advertisements. They can include cluster IPs, so it routes Services too. */
 const ownBgp = "bgpControlPlane.enabled";
 
-/** Returns the keys of the ranges that other clusters can use too, if those don't route theirs either. */
+/** Returns the keys of a cluster's internal ranges. Two clusters' ranges may overlap if both are internal. */
 export function internalRanges(stack: string, config: ClusterConfig, shared: SharedConfig): RangeKey[] {
   // Treat both ranges as internal with another network plugin, because Orrery doesn't know what it announces.
   if (hasOtherCni(config)) return ["podSubnets", "serviceSubnets"];
@@ -25,7 +25,7 @@ export function internalRanges(stack: string, config: ClusterConfig, shared: Sha
     : ["serviceSubnets"];
 }
 
-/** Returns how a cluster can stop routing its pods, because a running one cannot change their range. */
+/** Returns the edits that make a cluster's pod range internal. A running cluster can't change the range itself. */
 export function unroutingHint(stack: string, config: ClusterConfig, shared: SharedConfig): string | undefined {
   const edits = routingEdits(stack, config, shared).map(({ edit }) => edit);
   if (config.network.mode !== "external" || edits.length === 0) return undefined;

@@ -1,4 +1,4 @@
-/** Reports a wrong address range once, although it fails many comparisons. */
+/** Keeps one invalid address range in a stack file from being reported by every check that uses it. */
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
 import { omittedEntries } from "../../../config/valid-part.ts";
@@ -11,7 +11,7 @@ const comparedPath = /^network\.(\w+Subnets|loadBalancerRanges|gateways|vip|prim
 /**
  * Removes the problems that follow from a range that is already reported.
  * @param problems with paths below `orrery:cluster`, unless they name another file
- * @param ofNetwork those of them that the plan of the addresses has found
+ * @param ofNetwork the subset of `problems` that the address planning has found
  */
 export function withoutRangeEffects(
   problems: readonly Problem[],

@@ -1,6 +1,7 @@
 /**
  * Plans the changes of the data center's firewall. Orrery's own entries have a comment that starts with `orrery:`. The
- * options from before its first change are saved in the comment of an empty IP set. Both survive a lost state.
+ * firewall's options from before Orrery first changed them are saved in the comment of an empty IP set. Both kinds of
+ * comment survive a lost Pulumi state.
  */
 
 import type { Change, ChangePlan } from "../../../../components/network/api-resources.ts";
@@ -31,7 +32,10 @@ export interface FirewallSettings extends Policy {
   hasZone: boolean;
 }
 
-/** Plans enabling the firewall. It adds entries before the policy can need them, and removes old entries afterwards. */
+/**
+ * Plans enabling the firewall. New entries are added before the input policy changes, and old ones are removed
+ * afterwards, so that nobody is locked out in between.
+ */
 export function enablingPlan(
   requests: FirewallRequests,
   found: Firewall,
@@ -72,8 +76,9 @@ export function enablingPlan(
 }
 
 /**
- * Plans giving up the firewall. It restores the original options, and then removes Orrery's entries. The firewall stays
- * enabled: guests, hosts and other sites may rely on it by now, and their own options wouldn't show that it is off.
+ * Plans the end of Orrery's control of the firewall: it restores the original options, and then removes Orrery's
+ * entries. A firewall that Orrery has enabled stays enabled, with the policy ACCEPT. Guests, hosts and other sites may
+ * rely on it by now, and a guest's firewall would still look enabled while it filters nothing.
  */
 export function restoringPlan(requests: FirewallRequests, found: Firewall): ChangePlan {
   const now = found.options;

@@ -23,7 +23,8 @@ function storedIn(context: ApiContext) {
 
 /**
  * Returns what these resources have deployed; undefined if the state has none.
- * @param ranges those in the stack file. Only they count, because a refresh also stores administrators' members
+ * @param ranges management ranges in the stack file. Other members of the IP set don't count as Orrery's, because a
+ * refresh also stores those that administrators have added
  */
 export function formerFirewall(context: ApiContext, ranges: string[]): FormerFirewall | undefined {
   const { options, set, rules } = storedIn(context);

@@ -43,7 +43,8 @@ export function originalOptions(now: Options, saved: SavedOptions | undefined): 
 }
 
 /**
- * Returns the options of an enabled firewall. A DROP or REJECT policy only becomes ACCEPT if the stack file changes.
+ * Returns the options to set while Orrery manages the firewall. The input policy is the stack file's, or else the
+ * original one. An enforced DROP or REJECT only becomes ACCEPT when `inputPolicy` changes in the stack file.
  */
 export function enabledOptions(
   now: Options,

@@ -75,7 +75,7 @@ function closedByRules(subject: Subject, rules: readonly Plain[], needed: readon
   });
 }
 
-/** Returns whether Orrery can reach the ports from somewhere, without a default action. */
+/** Returns whether all rules for the closed API ports allow some address from which Orrery could connect. */
 function hasRemoteSource(subject: Subject, rules: readonly Plain[], closed: readonly Port[]): boolean {
   const own = rules.filter((rule) => closed.some(({ number, isRemote }) => isRemote && selects(rule, number)));
   return remoteSourcesOf(subject, own).some((source) => own.every((rule) => allows(rule, source)));
@@ -102,7 +102,7 @@ function warningFor(
   return { message, hint: `otherwise, add ${subnet.cidr} and the subnet from which Orrery runs`, isWarning: true };
 }
 
-/** @param rules that select the port */
+/** Returns whether Orrery or another node cannot connect to a port that it needs. @param rules that cover the port */
 function isClosed(subject: Subject, port: Port, rules: readonly Plain[], isAllowed: (client: Range) => boolean) {
   if (port.isRemote && !remoteSourcesOf(subject, rules).some(isAllowed)) return true;
   const { node, nodes } = subject;
@@ -143,7 +143,7 @@ function namesOf(listed: readonly Port[]): string {
   return listed.map(({ number, service }) => `${number} (${service})`).join(", ");
 }
 
-/** Ports are numbers, or ranges such as `50000-50001`. */
+/** Returns whether a rule covers a port. Its entries are numbers, or ranges such as `50000-50001`. */
 function selects(rule: Plain, number: number, protocol = "tcp"): boolean {
   return (
     settingAt(rule, "portSelector.protocol") === protocol &&

@@ -68,7 +68,7 @@ interface Candidate extends Omit<Subject, "documents" | "main"> {
 
 /**
  * Checks the nodes that have patches or user volumes. Paths are relative to `orrery:cluster`.
- * @param reported problems of the plan. Their patches are left out, because Talos would report them again
+ * @param reported problems of the plan. A patch with such a problem is left out, so that Talos doesn't report it again
  */
 export function checkConfigurations(context: PatchContext, reported: readonly Problem[] = []): CheckedConfigurations {
   const { facts, config } = context;
@@ -95,7 +95,7 @@ export function generationOf(facts: ClusterFacts, { role }: NodePlan): Generatio
   return { cluster: facts.name, endpoint: facts.addresses.endpoint, role, talos, format, kubernetes };
 }
 
-/** @param merge returns the patches that Talos gets for a list */
+/** Generates and checks each configuration. @param merge merges the user's patches with Orrery's, as for a real node */
 export function checkCandidates(
   candidates: readonly Candidate[],
   merge: (patches: readonly PlacedPatch[], role: Subject["role"]) => readonly PlacedPatch[],

@@ -14,7 +14,7 @@ const interfaces = "machine.network.interfaces";
 const stacks = "also matches the VLANs that it adds, so Talos would stack more VLANs on them";
 const hint = "set `physical: true` in the selector, or name the link with `interface`";
 
-/** Only warns, because running nodes can have such an entry. The functions below refuse new ones. */
+/** Only warns, because running nodes might have such a selector. `stackedVlanProblem` refuses a new one. */
 export const vlanSelectors: Check = ({ patches, documents, main }) => {
   const hasAnyVlan = listAt(main, interfaces).some(hasVlans) || documents.some(({ kind }) => kind === "VLANConfig");
   if (!hasAnyVlan) return [];
@@ -58,7 +58,7 @@ function hasVlans(link: Plain): boolean {
   return listAt(link, "vlans").length > 0;
 }
 
-/** A VLAN does not share the permanent address, the driver or the bus of its port. */
+/** Returns whether a selector also matches VLANs. They lack their port's permanent address, driver and bus path. */
 function matchesVlans(link: Plain): boolean {
   const terms = entriesAt(link, "deviceSelector").filter(([, value]) => value !== "" && value !== null);
   return terms.length > 0 && terms.every(([key, value]) => key === "hardwareAddr" || value === false || value === "*");

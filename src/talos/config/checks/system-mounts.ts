@@ -94,7 +94,7 @@ export function systemMountEntries(patches: readonly PlacedPatch[], role: Role):
   );
 }
 
-/** Only warns, because the nodes can already have the mount. A later patch can have deleted it. */
+/** Only warns, because nodes might already have the mount. Skips a mount that a later patch deletes. */
 export const systemMounts: Check = ({ patches, main, role }) => {
   const points: unknown[] = systemMountsIn(main, role).map(({ point }) => point);
   return systemMountEntries(patches, role).flatMap((each) =>

@@ -79,8 +79,9 @@ export const droppedProvisioning: Check = (subject) =>
   );
 
 /**
- * Warns about a relative `maxSize`, such as `50%` or `-10GiB`, of a volume that grows. Each of `userVolumes` without
- * `maxSizeGiB` does. Talos only resolves that size when it creates the volume, and a volume cannot shrink again.
+ * Warns about a relative `maxSize`, such as `50%` or `-10GiB`, of a volume that grows. Every entry of `userVolumes`
+ * without `maxSizeGiB` grows. Talos only resolves that size when it creates the volume, and a volume cannot shrink
+ * again.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes (grow.go, partition.go).
  */
 export const outgrownLimits: Check = (subject) =>

@@ -210,7 +210,10 @@ export const sections: readonly Section[] = [
   etcdSection,
 ];
 
-/** Documents that Talos accepts together with their older keys. They are read in the same way, but never translated. */
+/**
+ * Documents that Talos accepts together with their older keys. Orrery reads them as those keys, but never converts a
+ * patch to or from them.
+ */
 export const addedKinds: Record<string, Kind> = {
   SysctlConfig: { fields: [["params", "machine.sysctls"]] },
   SysfsConfig: { fields: [["params", "machine.sysfs"]] },

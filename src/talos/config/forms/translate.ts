@@ -18,7 +18,7 @@ interface Target {
   plain: (format: string) => Plain[];
 }
 
-/** @param given with older keys wherever they have one, see `withOlderKeys` */
+/** Returns the patches to pass to Talos. @param given patches that `withOlderKeys` has converted to the older keys */
 export function translated(given: readonly Plain[], target: Target): Plain[] {
   const { role, format } = target;
   const patches = hasDocuments(format) ? withDiscoveryDocument(given) : given;
@@ -55,8 +55,8 @@ export function translated(given: readonly Plain[], target: Target): Plain[] {
 }
 
 /**
- * With the older keys, the discovery service needs `cluster.id`, which the newer form has in a document. Patches that only use
- * the service therefore get its document.
+ * Replaces `cluster.discovery` with a `DiscoveryServiceConfig`, if the patches only use the discovery service. The
+ * older key would need `cluster.id`, which the newer form has moved to a document.
  */
 function withDiscoveryDocument(patches: readonly Plain[]): readonly Plain[] {
   const last = (key: string) => patches.flatMap((patch) => settingAt(patch, `cluster.discovery${key}`) ?? []).at(-1);

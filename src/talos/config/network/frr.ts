@@ -22,8 +22,9 @@ export function frrDocument(facts: SpeakerFacts): ConfigDocument {
  * Configures one unnumbered session over the node's link to the host, for both address families with IPv6 next hops.
  * The node accepts the default route, and announces its loopbacks and Cilium's routes. Both ends require the TTL of a
  * direct connection. Cilium connects from the node itself: FRR does not support a local address as a neighbor, but it
- * accepts connections from a range, if the interface is set. FRR has no route to Cilium's next hop `::1` and only
- * announces the routes with another address of the node, which it rejects by default.
+ * accepts connections from a range, if the interface is set. FRR has no route to Cilium's next hop `::1`, so a route
+ * map replaces it with the node's loopback address. FRR only accepts its own address as a next hop with
+ * `allow-martian-nexthop`.
  */
 function frrConfiguration(facts: SpeakerFacts): string {
   const { bgp, ciliumAddress } = facts;

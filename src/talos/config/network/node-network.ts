@@ -18,7 +18,7 @@ export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, bef
   const link: NetworkInterface = {
     addresses: [
       ...node.interfaceAddresses.filter(isStatic),
-      // Global addresses are for access from outside; nodes use the others for each other.
+      // Global addresses are for access from outside; nodes reach each other in the node subnets.
       ...addresses.globalSubnets.map((cidr) => `${addressInRange(cidr, node.suffix)}/${cidr.split("/")[1]}`),
     ],
     routes: node.addresses
@@ -47,7 +47,7 @@ export function interfacesPatch({ addresses }: ClusterFacts, node: NodePlan, bef
     });
   }
   const validSubnets = otherSubnetsOf(addresses, node).map(({ cidr }) => cidr);
-  // Talos appends them to the subnets of all nodes.
+  // Talos appends `validSubnets` to the node subnets, which another patch sets for all nodes.
   return {
     machine: { network: { interfaces }, ...(validSubnets.length > 0 ? { kubelet: { nodeIP: { validSubnets } } } : {}) },
   };
@@ -97,8 +97,8 @@ export function hostnamePatch(
 }
 
 /**
- * Returns nameservers and search domains: those of the cluster, or of the shared stack file. Shared
- * nameservers of another address family would time out.
+ * Returns nameservers and search domains: those of the cluster, or of the shared stack file. Shared nameservers of an
+ * address family that the nodes lack are left out, because queries to them would time out.
  */
 export function resolverOf({ facts, config, shared, isFirstForm }: PatchContext) {
   const searchDomains = config.machine.searchDomains ?? shared.dns.searchDomains;

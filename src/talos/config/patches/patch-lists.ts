@@ -66,8 +66,7 @@ function lookupKey(value: unknown): string {
 }
 
 /**
- * Removes double entries, in place. An entry of the stack file replaces an earlier one for the same thing, such as the
- * mount of the same folder.
+ * Removes duplicates, in place. A user's entry replaces an earlier one with the same identity, such as a mount path.
  */
 export function removeDoubleEntries(patches: readonly PlacedPatch[], lists = uniqueLists): void {
   /** The entries so far, by the path of their list and the lookup key of their identity. */

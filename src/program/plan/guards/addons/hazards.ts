@@ -4,7 +4,7 @@ import { leavesOf } from "../../../../config/leaf-values.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 
 /**
- * Returns whether the state proves that an add-on does not have a value yet. It can't for an add-on from Git.
+ * Returns whether the state proves that a harmful value is new. For an add-on from Git, it only can in a new cluster.
  * @param value undefined for a hazard of the add-on as a whole
  */
 export function isNewValue({ name, values, fromGit }: AddonPlan, value: unknown, deployed?: Deployed): boolean {

@@ -16,9 +16,7 @@ interface Login {
   group: string;
   /** Path of the value that decides about an account without a group. */
   role: string[];
-  /**
-   * Returns whether the values admit such an account. They are text, because they can be a template instead of YAML.
-   */
+  /** Returns whether the chart values admit such an account. They come as text, because a template isn't valid YAML. */
   isOpen: (text: string) => boolean;
 }
 
@@ -67,8 +65,8 @@ export function undecidedReaders(
       fix: { set: { [setting.join(".")]: login.group }, note: "users who aren't admins then need this group" },
       accept: { set: { [setting.join(".")]: everyAccount } },
     });
-    // Keep the open access only if it is known to exist, or the state was rebuilt. Otherwise, the login is new, or only
-    // Git has its values.
+    // Keep the open access only if it is known to exist, or the state was rebuilt. In the other cases, the login is
+    // new, or only Git has the add-on's values.
     if (isOpen || deployed?.isRebuilt) {
       const kept = setting.reduceRight<unknown>((value, key) => ({ [key]: value }), everyAccount);
       result.config = mergeValues(result.config, kept as Record<string, unknown>) as ClusterConfig;

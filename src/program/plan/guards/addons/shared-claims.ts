@@ -44,7 +44,10 @@ export function sharedClaimDecisions(draft: Draft, plan: ClusterPlan): Decision[
   return [...Map.groupBy(decisions, ({ accept }) => JSON.stringify(accept)).values()].flatMap((same) => same[0] ?? []);
 }
 
-/** Returns whether only the planned stack is deployed. The other one must then change, before its first `up`. */
+/**
+ * Returns whether this stack has VMs and `other` has none yet. It's then `other` that must change, before its first
+ * `up`.
+ */
 function isLaterCopy(other: string, { stack, site, existing: { guests = [] } }: Draft): boolean {
   const hasVms = (name: string): boolean => {
     const config = site.clusters[name] as ClusterConfig;

@@ -75,8 +75,8 @@ function movesOf(deployed: MaybeObserved, nodes: readonly NodePlan[]): Move[] {
 }
 
 /**
- * Returns false if the machine that had the address in the state is gone: it was reset, or its VM was deleted or
- * created again.
+ * Returns whether a node still runs at its address in the state. It doesn't if the machine was reset, or its VM was
+ * deleted or recreated.
  */
 function isRunningAt({ vmId, isMetal, isReset, bootAddresses = [] }: ObservedNode, planned?: NodePlan): boolean {
   if (vmId === undefined) return isMetal !== false && !isReset;

@@ -8,8 +8,8 @@ import type { ClusterFacts, Deployed } from "../../../../model/facts.ts";
 import { contains, nthAddress, parseRange } from "../../../../model/ranges.ts";
 
 /**
- * Finds load balancer ranges that include the network or broadcast address of a node subnet.
- * A CIDR with more than two addresses is skipped, because Cilium omits both its ends. It doesn't for `first-last`.
+ * Skips CIDRs with more than two addresses, because Cilium assigns neither their first nor their last address. In a
+ * range written as `first-last`, it assigns both.
  */
 export function balancerEdgeHazards(
   { addresses }: Pick<ClusterFacts, "addresses">,

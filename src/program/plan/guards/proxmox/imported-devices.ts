@@ -8,7 +8,7 @@ import { forAllNodes } from "../../../../config/problems.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../../../model/facts.ts";
 import { settingsLayers, settingsPath } from "../../../../talos/nodes/node-settings.ts";
 
-/** Paths are relative to `orrery:cluster`. */
+/** Reports missing disks, gaps in the NIC numbers, and wrong disk sizes. Paths are relative to `orrery:cluster`. */
 export function importedDeviceProblems(
   stack: string,
   { nodes }: Deployed,

@@ -69,8 +69,8 @@ export function takenVmProblems(
       .members.flatMap((member) => identifiersOf(config, member))
       .flatMap((identifier) => (identifier.kind === "VM ID" ? [[identifier.node, identifier]] : [])),
   );
-  // A guess is enough here, because a match only leads to a refusal. A custom node name can belong to any VM, so it
-  // also needs the cluster's tag.
+  // Matching by name is enough here, because a match only leads to a refusal. Any VM could have a custom node name, so
+  // in that case the VM must also have the cluster's tag.
   const resemblesNode = ({ name, derivedName }: NodePlan, guest: Guest) =>
     guest.node === name ||
     (hasName(name, guest) && (derivedName === undefined || guest.tags?.includes(clusterName) === true));

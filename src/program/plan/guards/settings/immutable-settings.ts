@@ -132,8 +132,9 @@ function isOtherMachine(before: DeployedNode, { vm }: NodePlan): boolean {
 
 /**
  * Refuses a new node with the address of a node that still runs, because new nodes are created before others are
- * removed. A renamed bare-metal machine would change without a drain, and pods couldn't use the volumes on its disks.
- * Bare-metal control plane nodes can be renamed, because their number must stay odd.
+ * removed. That includes renaming a bare-metal machine, which would change without a drain, so that pods couldn't use
+ * the volumes on its disks. A bare-metal control plane node can be renamed, because removing it first would leave an
+ * even number of them.
  */
 function takenAddressProblems({ nodes }: Deployed, members: ReadonlyMap<string, Member>, planned: NodePlan[]) {
   return planned.flatMap((node): Problem[] => {

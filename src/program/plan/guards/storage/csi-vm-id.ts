@@ -21,7 +21,9 @@ const danger = `has the VM ID ${ownerId}, so its deletion can delete all volumes
 const byHand =
   'only delete the original by hand, without "Destroy unreferenced disks", and while it has no volume of a pod';
 
-/** Reports a node that has this VM ID. If its VM already exists, that only warns: Orrery can delete it safely. */
+/**
+ * Reports a node that has the VM ID `ownerId`. If its VM already exists, that only warns: Orrery can delete it safely.
+ */
 export function volumeOwnerHazards(
   plan: Planned,
   deployed?: Deployed,

@@ -57,7 +57,7 @@ export function fixedDiskProblems(deployed: Deployed, config: ClusterConfig, pla
   return [...problems, ...removedDiskProblems(deployed, config, planned)];
 }
 
-/** Names each disk that `up` leaves as it is, after it was moved or enlarged in Proxmox VE. */
+/** Names each disk that `up` leaves as it is, because the user has moved or enlarged it in Proxmox VE. */
 export function keptDiskWarnings(deployed: Deployed, planned: readonly NodePlan[]): string[] {
   return planned.flatMap(({ name, vm }) => {
     if (!vm || vm.isImported) return [];
@@ -70,8 +70,8 @@ export function keptDiskWarnings(deployed: Deployed, planned: readonly NodePlan[
 }
 
 /**
- * Returns how to get smaller disks. A node with devices must be added again, because a second pool couldn't get its
- * devices.
+ * Returns how to get smaller disks. A node with passthrough devices must be removed and added again, because a node in
+ * a new pool couldn't get those devices while the old node has them.
  */
 function smallerDisksHint(config: ClusterConfig, node: NodePlan): string {
   if (devicesOf(config, node).length > 0) return addAgainHint(node.role);

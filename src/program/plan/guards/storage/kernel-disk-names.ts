@@ -8,8 +8,9 @@ import { joinTruncated } from "../../../../model/truncate-list.ts";
 const shownPaths = 4;
 
 /**
- * Warns about kernel disk names such as /dev/sda anywhere in a stack file, because they can change. `installDisk` only
- * counts until its node is installed. The warning omits the values, because patches and chart values can be secret.
+ * Warns about kernel disk names such as /dev/sda anywhere in a stack file, because these names can change between
+ * boots. It skips the `installDisk` of an installed node. The warning omits the values, because patches and chart
+ * values can be secret.
  */
 export function kernelDiskWarnings(config: ClusterConfig, nodes: readonly NodePlan[], deployed: Deployed): string[] {
   const awaitsInstallation = (index: PropertyKey | undefined): boolean =>

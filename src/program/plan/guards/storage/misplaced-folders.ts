@@ -36,7 +36,9 @@ interface MisplacedFolder {
 const guide = "docs/volumes.md#user-volumes";
 const newDiskGiB = 100;
 
-/** Returns the first folder that is on the system disk, although the stack file has prepared another place. */
+/**
+ * Returns the first folder that is on the system disk, although the stack file suggests that it belongs on a data disk.
+ */
 export function misplacedFolder(cluster: FolderCluster, addon: AddonPlan): MisplacedFolder | undefined {
   const { runsOn, dataFolder } = entryOf(addon.name) ?? {};
   const value = dataFolder && valueAt(addon.values, dataFolder.value);
@@ -107,7 +109,7 @@ function unusedVolume({ addons, patchesOf }: FolderCluster, addon: AddonPlan, no
     .sort((a, b) => rank(b) - rank(a))[0];
 }
 
-/** Returns whether no patch or software claims the node's data disks, including any that it gets later. */
+/** Returns whether the node's current and future data disks are free: no patch or storage software claims them. */
 function claimsNoDisk({ usesEmptyDisks, patchesOf }: FolderCluster, node: NodePlan): boolean {
   const claims = (patch: Plain) => /Volume|RAID/.test(String(patch.kind)) || valueAt(patch, ["machine", "disks"]);
   return !usesEmptyDisks && !patchesOf(node).some(claims);

@@ -53,7 +53,8 @@ export function stepProblem(
 }
 
 /**
- * Returns problems of the versions that the cluster would get now and after the next `up` of the stack `shared`.
+ * Returns problems of the versions that the cluster would get: those that the stack `shared` has published, and those
+ * in its file.
  * Source: kubernetes.io/releases/version-skew-policy: the control plane is upgraded by one minor version at a time and
  * never downgraded. Talos only tests upgrades from one minor version to the next: siderolabs/docs, upgrading-talos.mdx.
  * Cilium only tests upgrades and rollbacks between them: cilium/cilium, Documentation/operations/upgrade.rst.
@@ -153,8 +154,8 @@ export function interfaceProblems(
 }
 
 /**
- * Returns a warning for each release of the cluster and its downstream clusters that differs between the file of the
- * stack `shared` and its outputs, which the cluster gets.
+ * Returns a warning for each release of the cluster and its downstream clusters with edits in `Pulumi.shared.yaml` that
+ * the stack `shared` hasn't published. The cluster gets the published release.
  * @param isHeld whether the cluster's upgrade has to wait. Its own release is then skipped, as it has another warning
  */
 export function releaseWarnings(
