@@ -40,7 +40,7 @@ export default defineAddon({
   settings,
   check: ({ domain }, { host, issuer }) => [
     ...problemIf(!host && !domain, missingHost("host")),
-    ...untrustedNamesProblem(issuer, "identifies agents, which must use the same authority"),
+    ...untrustedNamesProblem(issuer, "the certificates that identify its agents"),
   ],
   values: () => ({
     fullnameOverride: name,
