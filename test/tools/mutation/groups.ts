@@ -475,6 +475,7 @@ export const groups: Group[] = [
       "src/program/guards/own-resources/own-releases.ts#upgradeProblem,valuesOf",
     ],
     tests: [
+      "test/unit/program/guards/own-resources/decisions.test.ts",
       "test/unit/program/guards/own-resources/own-resources.test.ts",
       "test/unit/program/guards/own-resources/own-releases.test.ts",
     ],

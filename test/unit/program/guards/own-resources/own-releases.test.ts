@@ -17,6 +17,10 @@ describe("the upgrade of a Helm release in the user's program", () => {
   const claim = (name: string, more = {}) => object("v1", "PersistentVolumeClaim", name, more);
   const set = (name: string, spec = {}) =>
     object("apps/v1", "StatefulSet", name, {}, { volumeClaimTemplates: [{ metadata: { name: "data" } }], ...spec });
+  const definition = object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "carts.example.com", {
+    namespace: undefined,
+    annotations: ofRelease,
+  });
   const ofSet = { previous: [set("db")], name: "data-db-0" };
 
   table(
@@ -29,6 +33,7 @@ describe("the upgrade of a Helm release in the user's program", () => {
       replies.set(/get secrets/, previous.length > 0 ? [{ metadata, data: { release: record } }] : []);
       replies.set(/get --filename/, { kind: "List", items: [...previous, bound] });
       replies.set(/get persistentvolumeclaims/, rest.claims ?? [bound]);
+      replies.set(/get carts/, rest.instances ?? []);
       replies.set(/--dry-run/, "");
       const events: string[] = [];
       const { spawn } = childProcess;
@@ -41,7 +46,8 @@ describe("the upgrade of a Helm release in the user's program", () => {
         if (rest.error) throw new Error(rest.error);
         return { objects, doubt: rest.doubt };
       };
-      const warn = (text: string) => events.push(`warning: ${text}`);
+      const warn = (text: string, { verdict, effects } = {}) =>
+        events.push(rest.showsMeaning ? `${verdict.kind} by ${verdict.setting}: [${effects}]` : `warning: ${text}`);
       const upgrade = {
         kubeconfig: "text",
         release,
@@ -64,6 +70,12 @@ describe("the upgrade of a Helm release in the user's program", () => {
         { objects: [claim("data", { annotations: { "helm.sh/hook": "post-install" } })] },
         /^refused: /,
       ],
+      [
+        "and refused if it deletes a CRD that has instances",
+        { previous: [definition], instances: [object("example.com/v1", "Cart", "mine")] },
+        /^refused: .* deletes CustomResourceDefinition carts.example.com.*shop\/mine/,
+      ],
+      ["and allowed if that CRD has none", { previous: [definition] }, []],
       ["and refused despite a doubt", { doubt: "it looks up objects" }, /^refused: [^\n]*$/],
       ["and allowed if the PVC stays", { objects: [claim("data")] }, []],
       ["and allowed if Helm keeps the PVC", { live: keep }, []],
@@ -89,6 +101,21 @@ describe("the upgrade of a Helm release in the user's program", () => {
       ],
       ["and refused if it allows that for an add-on", { allowed: ["shop/persistentvolumeclaim/data"] }, /^refused: /],
       ["and allowed if the StatefulSet stays", { ...ofSet, objects: [set("db")] }, []],
+      [
+        "and reports an allowed deletion as a loss of data",
+        { allowed: ["release/shop/persistentvolumeclaim/data"], showsMeaning: true },
+        ["overridden by allowDataLoss: [data-loss]"],
+      ],
+      [
+        "and reports an allowed empty start without a loss of data",
+        {
+          ...ofSet,
+          objects: [set("store")],
+          allowed: ["release/shop/persistentvolumeclaim/data-db-0"],
+          showsMeaning: true,
+        },
+        ["overridden by allowDataLoss: []"],
+      ],
       [
         "and refused if a StatefulSet deletes its PVC",
         { ...ofSet, previous: [set("db", { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } })] },

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { gzipSync } from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../../../../src/model/resource-types.ts";
-import { urnOf } from "../../../../../src/model/urn.ts";
 import { ProgramObjects, programObjects } from "../../../../../src/operations/guards/own-objects/program-objects.ts";
 import { deletionProblem } from "../../../../../src/operations/guards/own-objects/second-owner.ts";
 import { passedRefusals } from "../../../../../src/operations/hooks/passed-refusals.ts";
@@ -12,80 +9,31 @@ import { hasEngineTransforms } from "../../../../../src/operations/sdk-patches/e
 import { guardOwnResources } from "../../../../../src/program/guards/own-resources/own-resources.ts";
 import { storedHooksRecord } from "../../../../../src/program/guards/own-resources/stored-hooks.compat.ts";
 import { testGuard, withHooks } from "../../../../support/guards.ts";
-import { processOf, replaceTools } from "../../../../support/processes.ts";
+import {
+  claim,
+  database,
+  definition,
+  keep,
+  login,
+  object,
+  ofRelease,
+  ownedBy,
+  policy,
+  providerOf,
+  record,
+  release,
+  serve,
+  set,
+  shop,
+  typeOf,
+  urn,
+  valuesOf,
+} from "../../../../support/own-objects.ts";
 import { stateOf } from "../../../../support/stored-state.ts";
 import { table } from "../../../../support/tables.ts";
 
-/** Only the mocks count the stack as a parent. */
-const urn = (type: string, name: string, ...parents: string[]) =>
-  urnOf({ project: "orrery", stack: "shared" }, [types.stack, ...parents, type], name);
-const providerOf = (cluster: string) => `${urn(types.kubernetesProvider, cluster)}::${cluster}-id`;
-
-const object = (apiVersion: string, kind: string, place: string, metadata = {}, rest = {}) => {
-  const [name, namespace] = place.split("/").reverse();
-  return { apiVersion, kind, metadata: { name, ...(namespace && { namespace }), uid: place, ...metadata }, ...rest };
-};
-const ownedBy = (...owners) => ({
-  ownerReferences: owners.map(({ apiVersion, kind, metadata: { name, uid } }) => ({ apiVersion, kind, name, uid })),
-});
-const claim = (place = "shop/data", metadata = {}, phase = "Bound") =>
-  object("v1", "PersistentVolumeClaim", place, metadata, { spec: { volumeName: "disk" }, status: { phase } });
-const set = (spec = {}) =>
-  object("apps/v1", "StatefulSet", "shop/db", {}, { spec: { volumeClaimTemplates: [claim("data")], ...spec } });
-const policy = (value: object) => ({ persistentVolumeClaimRetentionPolicy: value });
-const login = object("v1", "Secret", "shop/login");
-const shop = object("v1", "Namespace", "shop");
-const database = object("example.net/v1", "Database", "shop/orders");
-const definition = (kind: string) =>
-  object(
-    "apiextensions.k8s.io/v1",
-    "CustomResourceDefinition",
-    "all.example.net",
-    {},
-    {
-      spec: { group: "example.net", names: { kind } },
-    },
-  );
-const release = (name = "web") => object("helm.sh/v3", "Release", `shop/${name}`);
-const ofRelease = (name = "web", more = {}) => ({
-  annotations: { "meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": "shop", ...more },
-});
-const keep = { "helm.sh/resource-policy": "keep" };
-/** Returns Helm's record of a release with these objects. */
-const record = (objects: object[], name = "web") => {
-  const manifest = objects.map((each) => `---\n${JSON.stringify(each)}\n`).join("");
-  const content = Buffer.from(gzipSync(JSON.stringify({ manifest })).toString("base64")).toString("base64");
-  const labels = { name, version: "1", status: "deployed" };
-  return object("v1", "Secret", `shop/sh.helm.release.v1.${name}.v1`, { labels }, { data: { release: content } });
-};
-
-const typeOf = ({ apiVersion, kind }) => `kubernetes:${apiVersion === "v1" ? "core/v1" : apiVersion}:${kind}`;
-const valuesOf = (each) => (typeOf(each) === types.helmRelease ? { ...each.metadata, uid: undefined } : each);
-
 /** A resource of the program or of the state. */
 const resource = (name: string, of, more = {}) => ({ name, of, type: typeOf(of), cluster: "here", opts: {}, ...more });
-
-/** Returns replies to the guards' requests. @param clusters objects or an error, by the text of a kubeconfig */
-function serve(clusters, patched: string[]): () => void {
-  return replaceTools((_, args) => {
-    if (args[2] === "patch") patched.push(args[4]);
-    const flag = (name: string) => (args.includes(name) ? args[args.indexOf(name) + 1] : undefined);
-    const objects = clusters[readFileSync(flag("--kubeconfig"), "utf8").trim()];
-    if (objects instanceof Error) return processOf({ code: 1, stdout: "", stderr: objects.message });
-    const single = objects.find(({ kind, metadata }) => kind.toLowerCase() === args[3] && metadata.name === args[4]);
-    if (single) return processOf({ code: 0, stdout: JSON.stringify(single), stderr: "" });
-    const kinds = { persistentvolumeclaims: "PersistentVolumeClaim", persistentvolumes: "PersistentVolume" };
-    const asked = flag("--filename") && readFileSync(flag("--filename"), "utf8").match(/^\{.*/gm).map(JSON.parse);
-    const items = objects.filter(({ kind, metadata: { name, namespace, labels } }) => {
-      const isIn = (wanted = namespace) => !namespace || namespace === wanted;
-      if (asked)
-        return asked.some((each) => each.kind === kind && each.metadata.name === name && isIn(each.metadata.namespace));
-      if (args[3] === "secrets") return flag("--selector").split(",").includes(`name=${labels?.name}`);
-      return kind === kinds[args[3]] && isIn(flag("--namespace"));
-    });
-    return processOf({ code: 0, stdout: JSON.stringify({ kind: "List", items }), stderr: "" });
-  });
-}
 
 /**
  * Runs a program, and then calls the hooks of the engine's steps in their order.
@@ -555,6 +503,11 @@ describe("the Kubernetes resources of the user's program", () => {
     ],
     ["when the next run finishes that move", { ...moved, steps: [remove("x", claim())] }, lost],
     [
+      "when the next run finishes a replacement",
+      { ...deleting(claim(), []), planned: [resource("x", claim("shop/files"))] },
+      lost,
+    ],
+    [
       "and stop a replacement before its creation",
       {
         here: [shop, claim()],
@@ -627,6 +580,12 @@ describe("the Kubernetes resources of the user's program", () => {
     ],
     ["or is an ephemeral volume", deleting(database, [pod, claim("shop/data", ownedBy(pod))]), "allowed"],
     ["or the stack is destroyed", { ...deleting(claim(), []), planned: [resource("x", claim())] }, "allowed"],
+    ["or the deletion guard has let a destroy pass", { ...deleting(claim(), []), isUpdate: false }, "allowed"],
+    [
+      "even in a destroy that is refused",
+      { ...deleting(login, [claim()]), planned: [resource("x", login)], refusal: "protected" },
+      "allowed",
+    ],
   ]);
 
   const scaled = policy({ whenScaled: "Delete" });
