@@ -102,7 +102,7 @@ export function checkStackFiles(folder: string, given?: GivenCluster | "none"): 
   return checked;
 }
 
-/** Checks a cluster that a program defines. @param folder with the patches, manifests and charts that it names */
+/** Checks a cluster that a program defines. @param folder with the patches, manifests and charts that it refers to */
 export function checkGiven({ stack, value }: GivenCluster, folder: string): Checked<ClusterConfig> {
   const readPatch = (name: string) => readPatchFile(join(folder, name));
   const readChart = (name: string) => readChartFolder(join(folder, name));

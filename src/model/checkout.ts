@@ -76,7 +76,7 @@ export interface Checkout {
   content?: DeployedContent;
 }
 
-/** Variable that allows an `up` from an older checkout. It names the commit, the version, or both with a comma. */
+/** Variable that allows an `up` from an older checkout. Its value is the commit, the version, or both with a comma. */
 export const rollBackVariable = "ORRERY_ROLL_BACK_TO";
 
 export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {

@@ -42,7 +42,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       /** Enables BFD for the session. Default: false. */
       bfd?: boolean | undefined;
     } | undefined;
-    /** Name of the router in `routers` of `orrery:shared` that accepts the cluster from the hosts. Orrery never removes a host from the router's peer group `CLUSTERS`, so remove retired ones yourself. Default: none. */
+    /** Name of the router in `routers` of `orrery:shared` that accepts the cluster's routes from the hosts. Orrery never removes a host from the router's peer group `CLUSTERS`, so remove retired ones yourself. Default: none. */
     router?: string | undefined;
   } | {
     /** A VLAN on a bridge, with an external router as the gateway. */
@@ -109,7 +109,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     labels?: Record<string, string> | undefined;
     /** Annotations of the Kubernetes node. */
     annotations?: Record<string, string> | undefined;
-    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps those of others (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
+    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps the taints of other tools (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
     taints?: Array<{
       /** Key. */
       key: string;
@@ -145,7 +145,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     kernelArguments?: Array<string> | undefined;
     /** Set it to false to leave out the kernel arguments of the release. Default: true. */
     releaseKernelArguments?: boolean | undefined;
-    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides that of the pool. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
+    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides the pool's installer. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
     installer?: string | {
       /** Image with a tag or a digest. */
       image: string;
@@ -235,7 +235,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     labels?: Record<string, string> | undefined;
     /** Annotations of the Kubernetes node. */
     annotations?: Record<string, string> | undefined;
-    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps those of others (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
+    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps the taints of other tools (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
     taints?: Array<{
       /** Key. */
       key: string;
@@ -271,7 +271,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     kernelArguments?: Array<string> | undefined;
     /** Set it to false to leave out the kernel arguments of the release. Default: true. */
     releaseKernelArguments?: boolean | undefined;
-    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides that of the pool. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
+    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides the pool's installer. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
     installer?: string | {
       /** Image with a tag or a digest. */
       image: string;
@@ -361,7 +361,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     labels?: Record<string, string> | undefined;
     /** Annotations of the Kubernetes node. */
     annotations?: Record<string, string> | undefined;
-    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps those of others (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
+    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps the taints of other tools (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
     taints?: Array<{
       /** Key. */
       key: string;
@@ -397,7 +397,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     kernelArguments?: Array<string> | undefined;
     /** Set it to false to leave out the kernel arguments of the release. Default: true. */
     releaseKernelArguments?: boolean | undefined;
-    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides that of the pool. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
+    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides the pool's installer. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
     installer?: string | {
       /** Image with a tag or a digest. */
       image: string;
@@ -470,7 +470,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     labels?: Record<string, string> | undefined;
     /** Annotations of the Kubernetes node. */
     annotations?: Record<string, string> | undefined;
-    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps those of others (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
+    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps the taints of other tools (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
     taints?: Array<{
       /** Key. */
       key: string;
@@ -506,7 +506,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     kernelArguments?: Array<string> | undefined;
     /** Set it to false to leave out the kernel arguments of the release. Default: true. */
     releaseKernelArguments?: boolean | undefined;
-    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides that of the pool. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
+    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides the pool's installer. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
     installer?: string | {
       /** Image with a tag or a digest. */
       image: string;
@@ -609,7 +609,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     labels?: Record<string, string> | undefined;
     /** Annotations of the Kubernetes node. */
     annotations?: Record<string, string> | undefined;
-    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps those of others (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
+    /** Taints of the Kubernetes node. `up` also changes them on running nodes, and keeps the taints of other tools (docs/clusters.md#labels-and-taints). Startup taints, such as keys that end in `not-ready` or `uninitialized`, are only set on new nodes. */
     taints?: Array<{
       /** Key. */
       key: string;
@@ -645,7 +645,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     kernelArguments?: Array<string> | undefined;
     /** Set it to false to leave out the kernel arguments of the release. Default: true. */
     releaseKernelArguments?: boolean | undefined;
-    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides that of the pool. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
+    /** Your own installer image, such as `registry.example.net/talos/installer`. Without a tag, it gets the Talos version of the release as its tag. `false` overrides the pool's installer. A change upgrades the node: docs/patches.md#your-own-installer. Default: built from the release. */
     installer?: string | {
       /** Image with a tag or a digest. */
       image: string;
@@ -811,7 +811,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     workersAtOnce?: number | undefined;
     /** Nodes that are upgraded to a new release's Talos image first. The rest of the release waits until you remove this setting: docs/upgrade.md#canary-nodes. Until then, the stack file must be valid for both releases, and other new nodes get the previous one. Default: none. */
     canaries?: Array<string> | undefined;
-    /** Changes a node only while all others are ready, and removes one only after its pods have moved. Set it to false to repair a cluster with nodes that are not ready. etcd quorum is always required. Default: true. */
+    /** Changes a node only while all others are ready, and removes a node only after its pods have moved. Set it to false to repair a cluster with nodes that are not ready. etcd quorum is always required. Default: true. */
     requireReady?: boolean | undefined;
     /** Timeout for a node to become healthy again, for storage and `healthChecks` to recover, and for a CI job's health check, in seconds. Default: 900. */
     healthTimeoutSeconds?: number | undefined;
@@ -836,14 +836,14 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     }> | undefined;
     /** Before a node reboots, loses its network or is replaced, waits until Rook's Ceph clusters and Longhorn's volumes have all their replicas. Default: true. */
     storageChecks?: boolean | undefined;
-    /** Drivers whose volumes survive when a node is removed or replaced, although Orrery cannot see where their data is. They can also be left without a node that matches their affinity. `"*"` also allows this while the volumes cannot be read: docs/volumes.md#other-drivers. Default: none. */
+    /** Volume drivers that you trust to keep their data when a node is removed or replaced, although Orrery cannot see where that data is. Their volumes can also be left without a node that matches their affinity. `"*"` also allows this while the volumes cannot be read: docs/volumes.md#other-drivers. Default: none. */
     trustedVolumeDrivers?: Array<string> | undefined;
   } | undefined;
   /** Your own data for the site's backups: docs/backups.md. With `false`, the cluster does not use `backup` of `orrery:shared`. Default: etcd, OpenBAO and the databases of add-ons. */
   backup?: false | {
-    /** Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`, and each gets a 2 GiB cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block volumes and empty volumes are not backed up. Default: none. */
+    /** Your own PVCs, as `<namespace>/<name>`. An entry enables the add-ons `volsync` and `snapshot-controller`, and each PVC gets a 2 GiB cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block volumes and empty volumes are not backed up. Default: none. */
     volumes?: Array<string> | undefined;
-    /** Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. They use the add-on `cloudnative-pg-barman` if it can run, and otherwise need an image with Barman, which `standard` and `minimal` lack. If your S3 service rejects checksums, a database without the plugin and with its own `spec.env` must set `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. Default: none. */
+    /** Your own CloudNativePG clusters, as `<namespace>/<name>`. The databases of add-ons need no entry. Backups use the plugin in the add-on `cloudnative-pg-barman` if it can run. Otherwise, the database needs an image with Barman, which the `standard` and `minimal` images lack. If your S3 service rejects checksums, a database without the plugin and with its own `spec.env` must set `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. Default: none. */
     databases?: Array<string> | undefined;
     /** PVCs and databases that need no backups, as `<namespace>/<name>`. A `*` at the end matches the rest of a name. `status --strict` fails for any other one without backups. An entry does not stop existing backups. Default: none. */
     exclude?: Array<string> | undefined;
@@ -858,7 +858,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
   } | undefined;
   /** Labels that select add-ons; also on the cluster's objects. */
   labels?: Record<string, string> | undefined;
-  /** Add-ons by name. True or settings enable one; false disables one that a label selects. With `chart` or `manifests`, it is your own. */
+  /** Add-ons by name. True or settings enable one; false disables one that a label selects. An entry with `chart` or `manifests` can define your own add-on. */
   addons?: Addons | undefined;
   /** Removed add-ons whose volumes can be permanently deleted. By default, `up` refuses to remove an add-on with bound PVCs. `downstream/<name>` allows the deletion of a downstream cluster with all its machines, `downstream/<name>/<machine>` that of one machine with its volumes, and `network.router` or `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an upgrade (docs/enable-add-ons.md#change-an-add-on) to delete that object with its data or start without that PVC, or another encryption key (docs/enable-add-ons.md#secrets) in that Secret, or an edit that takes it from your objects (docs/enable-add-ons.md#edits-that-would-break-your-objects). `release/<release>/<kind>/<name>` does the same for the upgrade of a Helm release in your program (docs/pulumi.md#what-up-refuses). `<node>/scsi1` allows the removal of a data disk (docs/volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its volumes are unreadable. Default: none. */
   allowDataLoss?: Array<string> | undefined;
@@ -868,7 +868,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
   adopt?: Array<string> | undefined;
   /** Keeps the replicas of Ceph pools and of the add-ons' databases on different `hosts`, or only on different `nodes`: docs/volumes.md#copies-on-different-hosts. Set it before you move such an add-on to Git, because `render` only reads the stack file. Default: `hosts` for new ones with the delivery `direct`. */
   spreadDataOver?: "hosts" | "nodes" | undefined;
-  /** Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its pods. Remove it afterwards. Default: false. */
+  /** Allows `up` to change the network plugin or kube-proxy of a running cluster, which interrupts the traffic of its pods. Remove this setting afterwards. Default: false. */
   allowNetworkPluginChange?: boolean | undefined;
   /** Objects that another tool installs in the cluster, so that add-ons can refer to them: `cluster-issuer:<name>`, `storage-class:<name>`, `default-storage-class`, `gateway:<namespace>/<name>`, `secret:<namespace>/<name>`, `service:<namespace>/<name>`, `load-balancer`, `reloader`, or `dns:<host name>` for a record. With `cni`, the cluster keeps the network plugin and kube-proxy of Talos or of your patches, and needs `addons.cilium: false`. `crd:<API group>` names custom resources. With `delivery:argocd` or `delivery:flux`, your own Argo CD or Flux can deliver add-ons. `alert-receiver` ends the warning about alerts without a receiver. Whatever else an add-on provides (docs/reference/add-ons.md) is valid too, such as `kubelet-serving-certificates`. Default: none. */
   provided?: Array<string> | undefined;
@@ -1026,11 +1026,11 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       labels?: Record<string, string> | undefined;
       /** Add-ons of this cluster. Settings and values are merged into those of `downstream.addons`, and `manifests` replace them; `false` disables an add-on. Tolerations for Cilium's operator or `coredns` must include `node.cloudprovider.kubernetes.io/uninitialized`, or the cluster never starts. Default: none. */
       addons?: DownstreamAddons | undefined;
-      /** Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters from its disks (docs/downstream-clusters.md#volumes-in-several-clusters). A change replaces the machines. Default: `downstream.proxmox.pool`. */
+      /** Proxmox VE resource pool for this cluster's machines. It keeps the `proxmox-csi` tokens of other clusters away from this cluster's disks (docs/downstream-clusters.md#volumes-in-several-clusters). A change replaces the machines. Default: `downstream.proxmox.pool`. */
       resourcePool?: string | undefined;
-      /** Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own stack, or those of other downstream clusters. Default: false. */
+      /** Allows this cluster's `proxmox-csi` or `harvester-csi` to have credentials that can access the disks of a cluster with its own stack, or those of other downstream clusters. Default: false. */
       allowSharedDisks?: boolean | undefined;
-      /** Secret keys of the stack that its add-ons get unchanged (docs/downstream-clusters.md#secrets-of-add-ons), such as `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only changes when the cluster is recreated, so its backups must be created with that one. Default: none. */
+      /** Secret keys of the stack that its add-ons get unchanged (docs/downstream-clusters.md#secrets-of-add-ons), such as `downstreamCloudflareToken`. Adding a key replaces the cluster's own password or token. An encryption key only changes when the cluster is recreated, so its backups must be created with that one. Default: none. */
       sharedSecrets?: Array<string> | undefined;
       /** Bucket `downstream-<name>` in the add-on seaweedfs of the management cluster, with its own user. Default: none. */
       bucket?: {
@@ -1060,9 +1060,9 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       }> | undefined;
       /** Data to include in its backups (docs/backups.md#downstream-clusters), or `false` for no backups at all. Default: only etcd and the keys, if the site has the setting `backup`. */
       backup?: false | {
-        /** Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`, and each gets a 2 GiB cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block volumes and empty volumes are not backed up. Default: none. */
+        /** Your own PVCs, as `<namespace>/<name>`. An entry enables the add-ons `volsync` and `snapshot-controller`, and each PVC gets a 2 GiB cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block volumes and empty volumes are not backed up. Default: none. */
         volumes?: Array<string> | undefined;
-        /** Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. They use the add-on `cloudnative-pg-barman` if it can run, and otherwise need an image with Barman, which `standard` and `minimal` lack. If your S3 service rejects checksums, a database without the plugin and with its own `spec.env` must set `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. Default: none. */
+        /** Your own CloudNativePG clusters, as `<namespace>/<name>`. The databases of add-ons need no entry. Backups use the plugin in the add-on `cloudnative-pg-barman` if it can run. Otherwise, the database needs an image with Barman, which the `standard` and `minimal` images lack. If your S3 service rejects checksums, a database without the plugin and with its own `spec.env` must set `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. Default: none. */
         databases?: Array<string> | undefined;
         /** PVCs and databases that need no backups, as `<namespace>/<name>`. A `*` at the end matches the rest of a name. `status --strict` fails for any other one without backups. An entry does not stop existing backups. Default: none. */
         exclude?: Array<string> | undefined;
@@ -1144,7 +1144,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       network: string;
       /** Talos images on Harvester, as `namespace/name`, by release. They need the platform `nocloud` and the extension `siderolabs/qemu-guest-agent`. */
       images: Record<string, string>;
-      /** Key pair on Harvester. Its provider requires one; Talos does not use it. */
+      /** Key pair on Harvester. Harvester's Cluster API provider requires one; Talos does not use it. */
       sshKeyPair: string;
     } | undefined;
     /** DNS domain of the clusters: `<cluster>.<domain>`. Default: the management cluster's. */
@@ -1164,7 +1164,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       /** Mount path of the PKI secrets engine. Default: pki. */
       pki?: string | undefined;
     } | undefined;
-    /** Deploys `clusters/<name>/apps` of the repository of Argo CD to each cluster. With `push`, the management cluster's Argo CD does it. With `agent`, each cluster runs Argo CD and reports to it through Argo CD Agent. With `push`, put your own Applications in the management cluster's folder, with `destination.name: <name>`. Default: none. */
+    /** Deploys `clusters/<name>/apps` of the repository of Argo CD to each cluster. With `push`, the management cluster's Argo CD does it. With `agent`, each cluster runs its own Argo CD, which reports to the management cluster's through Argo CD Agent. With `push`, put your own Applications in the management cluster's folder, with `destination.name: <name>`. Default: none. */
     apps?: "none" | "push" | "agent" | undefined;
     /** With `workloads`, each file and each folder in `clusters/<name>/apps` has its own Application (docs/downstream-clusters.md#an-application-for-each-workload). With `single`, a cluster has one for all. Objects without a namespace go to `default`. With `workloads`, a file in that folder that is not valid YAML keeps Argo CD from discovering new workloads. Default: single. */
     appsLayout?: "single" | "workloads" | undefined;
@@ -1174,13 +1174,13 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     login?: boolean | undefined;
     /** Objects that another tool installs in each cluster, as in `provided` of a cluster. Default: none. */
     provided?: Array<string> | undefined;
-    /** Add-on of the management cluster that delivers their platform. Argo CD also needs the add-on `external-secrets`, and the files of `up --push` in its repository. `argocd` is experimental; `crossplane` and `kubeRoute` need Sveltos. Default: sveltos. */
+    /** Add-on of the management cluster that delivers the add-ons of downstream clusters. Argo CD also needs the add-on `external-secrets`, and the files of `up --push` in its repository. `argocd` is experimental; `crossplane` and `kubeRoute` need Sveltos. Default: sveltos. */
     platform?: "sveltos" | "argocd" | undefined;
     /** Route from `kube.<cluster>.<domain>` to the capsule-proxy of a downstream cluster: an Ingress of the class `nginx`, or an HTTPRoute of the Gateway `namespace/name` in the management cluster. After you delete a cluster, run `kubectl delete clusterprofiles -l eventtrigger.lib.projectsveltos.io/clustername=<cluster>`. Default: ingress. */
     kubeRoute?: "ingress" | "none" | string | undefined;
     /** ClusterIssuer for the certificate of that Ingress, such as `cluster-ca` or `acme` of the add-on cert-manager. Without one, ingress-nginx uses its default certificate, which clients do not trust. Default: none. */
     kubeRouteIssuer?: string | undefined;
-    /** Uses a TLSRoute of that Gateway instead, which forwards TLS connections to capsule-proxy unchanged. The Gateway needs a listener for them: `gateway.passthrough` of the add-on envoy-gateway. Without it, users must log in with tokens, and the Gateway needs a listener for the host name and a BackendTLSPolicy. Default: false. */
+    /** Uses a TLSRoute of that Gateway instead, which forwards TLS connections to capsule-proxy unchanged. The Gateway needs a listener for them: `gateway.passthrough` of the add-on envoy-gateway. Without this setting, users must log in with tokens, and the Gateway needs a listener for the host name and a BackendTLSPolicy. Default: false. */
     kubeRoutePassthrough?: boolean | undefined;
     /** Filters the machines on Proxmox VE with its firewall (docs/router.md#filter-downstream-clusters). A change replaces all machines. If the management cluster uses SNAT, every guest behind the hosts' `addresses` can still reach the machines' APIs. Default: `firewall.enabled` of `orrery:shared`. */
     firewall?: boolean | undefined;
@@ -1188,7 +1188,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     writeAs?: "cluster-api" | "tenant-cluster" | undefined;
     /** Installs the kinds `TenantCluster` and `PlatformService`, so that users can request clusters and services. Always true if a cluster is a `TenantCluster`. Default: false. */
     crossplane?: boolean | undefined;
-    /** IDs that tenants can use without an entry in `clusters`. Their addresses are reserved. Two tenants can pick the same one, and add-ons assume two workers, unless this is empty. Default: all others; none on a network without a VLAN tag. */
+    /** IDs that tenants can use without an entry in `clusters`. Their addresses are reserved. Unless this list is empty, two tenants can pick the same ID, and add-ons assume two workers. Default: all others; none on a network without a VLAN tag. */
     tenantIds?: Array<number> | undefined;
     /** Largest cluster that a tenant can request, as totals across its control plane nodes and workers. An existing cluster above the limits keeps running, but cannot grow. Default: none. */
     tenantLimits?: {
@@ -1203,7 +1203,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
     } | undefined;
     /** Delivery of the Cluster API objects: Pulumi, or Argo CD or Flux, which reads the files of `up --push` from Git. Default: direct. */
     delivery?: "direct" | "git" | undefined;
-    /** With the delivery `git`, Git also manages the namespaces, credentials and autoscalers of the clusters, so that a commit creates and deletes one without `up`. Default: false. */
+    /** With the delivery `git`, Git also manages the namespaces, credentials and autoscalers of the clusters, so that a commit creates or deletes a cluster without `up`. Default: false. */
     takesOver?: boolean | undefined;
     /** Selects what replaces control plane nodes (docs/downstream-clusters.md#control-plane-changes-from-git-or-tenants) after a change by Git or a tenant. With `up`, the next `up` replaces them and checks their health. With `provider`, the Cluster API provider replaces them immediately, without a health check. To keep `provider`, set it before you change `delivery`, render into an empty directory, or recover with an empty etcd. Default: up; provider for clusters that were deployed with it. */
     controlPlaneUpdates?: "up" | "provider" | undefined;
@@ -1219,19 +1219,19 @@ export interface AddonOptions<Settings> {
   settings?: Settings | undefined;
   /** Chart values; they override those of the catalogue. */
   values?: Record<string, unknown> | undefined;
-  /** Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi or, in a downstream cluster, the management cluster. For a running add-on, deploy this before the other tool creates them, because `up` deletes Pulumi's Secrets, except for encryption keys. Default: false. */
+  /** Another tool, such as external-secrets, creates the add-on's Secrets instead of Pulumi or, in a downstream cluster, the management cluster. For a running add-on, deploy this setting before the other tool creates the Secrets, because `up` deletes Pulumi's Secrets, except for encryption keys. Default: false. */
   existingSecrets?: boolean | undefined;
   /** Delivery of this add-on; not in downstream clusters. Default: the cluster's `delivery`. */
   delivery?: "direct" | "argocd" | "flux" | "sveltos" | undefined;
   /** Helm chart of your own add-on, or another version (docs/upgrade.md#pin-a-version) of a chart of the catalogue. */
   chart?: {
-    /** Exact version of the chart. It does not wait for the cluster in `after`. Default: that of the release, or of the catalogue. */
+    /** Exact version of the chart. It applies without waiting for the cluster that this cluster's `after` names. Default: that of the release, or of the catalogue. */
     version?: string | undefined;
-    /** Deployed version from which the chart can skip a minor version or go back, for example because that version never ran. docs/reference/add-ons.md lists the upgrade paths. */
+    /** Set it to the deployed chart version to allow a downgrade or a skipped minor version, for example because the deployed version never ran. docs/reference/add-ons.md lists the upgrade paths. */
     allowFrom?: string | undefined;
     /** Deploys a version that docs/reference/add-ons.md lists as breaking, for example because another tool installs what it needs. Default: false. */
     allowBreaking?: boolean | undefined;
-    /** Values of the catalogue that the chart does not get, such as `csi.provisionerReplicas`. Default: none. */
+    /** Orrery's own chart values to leave out, such as `csi.provisionerReplicas`. Default: none. */
     omitValues?: Array<string> | undefined;
     /** Chart repository, or folder in a registry. It must be readable without a login. Default: none: `path` is set. */
     repository?: string | undefined;
@@ -1256,7 +1256,7 @@ export interface AddonOptions<Settings> {
     };
     [key: string]: unknown;
   } | string> | undefined;
-  /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. docs/reference/add-ons.md says which of the catalogue accept one. Default: that of the catalogue, or the name of your own add-on. */
+  /** Namespace of the add-on, which is created if necessary, and cannot change later. One that already exists keeps its labels and outlives the add-on, unless you `adopt` it. docs/reference/add-ons.md says which catalogue add-ons accept this setting. Default: that of the catalogue, or the name of your own add-on. */
   namespace?: string | undefined;
   /** From now on, Orrery neither changes nor deletes the add-on's namespace, and `render` leaves it out. Set it before you render an add-on whose namespace already exists. Default: false. */
   keepNamespace?: boolean | undefined;
@@ -1266,7 +1266,7 @@ export interface AddonOptions<Settings> {
   podSecurity?: "privileged" | "baseline" | "restricted" | undefined;
   /** Add-ons that must be ready before this one is applied, for example to install CRDs first (docs/own-charts.md#install-crds-first). In downstream clusters, Argo CD retries instead of waiting. */
   after?: Array<string> | undefined;
-  /** Objects that your own add-on installs, with the names of `provided`. Add-ons that need them wait for it. With `cni`, it is the network plugin, and is installed first. Default: none. */
+  /** Objects that your own add-on installs, named as in the cluster's `provided`. Add-ons that need these objects wait for yours. With `cni`, your add-on is the network plugin, and is installed first. Default: none. */
   provides?: Array<string> | undefined;
 }
 
@@ -1279,13 +1279,13 @@ export interface CatalogueSettings {
       url: string;
       /** Folder of this cluster. Default: clusters/<cluster>/apps. */
       path?: string | undefined;
-      /** Layout of the folder: `manifests` at any depth, which form one application, or `folders`, each of which becomes an application and a namespace of the same name through an ApplicationSet. `downstream.apps` sets the other two. Default: manifests. */
+      /** Layout of the folder: `manifests` at any depth, which form one application, or `folders`, each of which becomes an application and a namespace of the same name through an ApplicationSet. The other two layouts are for downstream clusters, where Orrery sets them from `downstream.apps`. Default: manifests. */
       layout?: "manifests" | "folders" | "downstream" | "downstream-workloads" | undefined;
       /** Branch, tag or commit. Default: HEAD. */
       revision?: string | undefined;
       /** User of a private repository; the token is `orrery:argocdRepositoryToken`. A URL with SSH also needs `existingSecrets: true` and a Secret with `sshPrivateKey`. Default: a public repository. */
       username?: string | undefined;
-      /** Git alone manages the add-ons that this engine delivers. Pulumi keeps only their namespaces and Secrets. Default: false. */
+      /** Git alone manages the add-ons that Argo CD delivers. Pulumi keeps only their namespaces and Secrets. Default: false. */
       takesOver?: boolean | undefined;
     };
     /** Host name of the web interface. Default: argocd.<domain of the cluster>. */
@@ -1606,7 +1606,7 @@ export interface CatalogueSettings {
       branch?: string | undefined;
       /** User of a private repository; the token is `orrery:fluxRepositoryToken`. A URL with SSH also needs `existingSecrets: true` and a Secret with `identity` and `known_hosts`. Default: a public repository. */
       username?: string | undefined;
-      /** Git alone manages the add-ons that this engine delivers. Pulumi keeps only their namespaces and Secrets. Default: false. */
+      /** Git alone manages the add-ons that Flux delivers. Pulumi keeps only their namespaces and Secrets. Default: false. */
       takesOver?: boolean | undefined;
     } | undefined;
     /** Installs the controllers that find new images and commit their tags to Git. Default: false. */
@@ -1630,7 +1630,7 @@ export interface CatalogueSettings {
   };
   /** Experimental: only its objects were checked; it has never run with Orrery's configuration. The add-on makes Intel GPUs of the nodes available to pods. */
   "intel-device-plugins": {
-    /** PCI mappings of Intel GPUs. Nodes whose `gpu` override lists one of them get the plugin. So do bare-metal machines and VMs with one of them in `pciDevices`, if their extensions include `siderolabs/i915` or `siderolabs/xe`. The plugin tolerates these nodes' taints. Default: all mappings. */
+    /** PCI mappings of Intel GPUs. Nodes whose `gpu` override lists one of these mappings get the plugin. So do bare-metal machines, and VMs with such a mapping in `pciDevices`, if the node's extensions include `siderolabs/i915` or `siderolabs/xe`. The plugin tolerates these nodes' taints. Default: all mappings. */
     mappings?: Array<string> | undefined;
     /** Number of pods that can share a GPU. Default: 1. */
     sharedBy?: number | undefined;
@@ -1803,7 +1803,7 @@ export interface CatalogueSettings {
     deny?: Array<"ingress" | "egress"> | undefined;
     /** Namespaces to exclude, in addition to those of the catalogue's add-ons. Default: none. */
     exempt?: Array<string> | undefined;
-    /** Namespaces to exclude whose pods may also reach every other pod, such as your own ingress controller's. Default: none. */
+    /** Namespaces to exclude whose pods may also connect to all pods, such as an ingress controller's. Default: none. */
     trusted?: Array<string> | undefined;
     /** Allows traffic from all nodes, which includes the outside requests that they forward for a Service. Default: false: a pod only accepts its own node. */
     allowAllNodes?: boolean | undefined;
@@ -1812,12 +1812,12 @@ export interface CatalogueSettings {
   };
   /** Experimental: only its objects were checked; it has never run with Orrery's configuration. The add-on makes NVIDIA GPUs of the nodes available to pods, up to Talos 1.14. */
   "nvidia-device-plugin": {
-    /** PCI mappings of NVIDIA GPUs. Nodes whose `gpu` override lists one of them get the plugin. So do bare-metal machines and VMs with one of them in `pciDevices`, if their `extensions` in the cluster's stack file include the NVIDIA kernel modules. The plugin tolerates these nodes' taints. Default: all mappings. */
+    /** PCI mappings of NVIDIA GPUs. Nodes whose `gpu` override lists one of these mappings get the plugin. So do bare-metal machines, and VMs with such a mapping in `pciDevices`, if the node's `extensions` in the cluster's stack file include the NVIDIA kernel modules. The plugin tolerates these nodes' taints. Default: all mappings. */
     mappings?: Array<string> | undefined;
   };
   /** The add-on secret store with certificate authority and injector, highly available, with integrated storage. */
   openbao: {
-    /** Servers, each with all data. Must be an odd number, to keep quorum. To remove some, first remove them from the Raft cluster. Default: 3. */
+    /** Servers, each with all data. Must be an odd number, to keep quorum. To remove servers, first remove them from the Raft cluster. Default: 3. */
     replicas?: number | undefined;
     /** Volume of each server in GiB. Default: 10. */
     storageGiB?: number | undefined;
@@ -1921,7 +1921,7 @@ export interface CatalogueSettings {
   "rook-ceph": Record<string, never>;
   /** The add-on Ceph cluster on chosen disks, with pools, storage classes and a file system. */
   "rook-ceph-cluster": {
-    /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. Default: all data disks of the VMs that can run Ceph. */
+    /** Disks for Ceph. All data on them is lost. If a VM with such a disk has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver. To keep these two settings, put them in `values` before you move the add-on to Git. Default: all data disks of the VMs that can run Ceph. */
     disks?: {
       /** Selects disks by the same rule on every node. */
       by: "path";
@@ -1933,7 +1933,7 @@ export interface CatalogueSettings {
       /** Device paths by node name: `/dev/disk/by-id/ata-...`. */
       devices: Record<string, Array<string>>;
     } | undefined;
-    /** Also runs Ceph on the control plane nodes that accept no other pods, if `disks.devices` lists them or `disks` isn't set. Default: false. */
+    /** Also runs Ceph on the control plane nodes that accept no other pods, if `disks.devices` lists those nodes or `disks` isn't set. Default: false. */
     onControlPlanes?: boolean | undefined;
     /** Pools of block devices, each with a storage class of the same name. Default: ceph-block, three copies, default class. */
     blockPools?: Array<{
@@ -1996,9 +1996,9 @@ export interface CatalogueSettings {
   };
   /** The add-on allows nodes to fetch images from each other instead of a registry. */
   spegel: {
-    /** Registries whose images nodes share: `https://docker.io`. Any pod can run these images (docs/patches.md#private-registries), even private ones. After you change their credentials, restart its pods. Default: all for which the nodes have no credentials. */
+    /** Registries whose images nodes share: `https://docker.io`. Any pod can run these images (docs/patches.md#private-registries), even private ones. After you change a registry's credentials, restart Spegel's pods. Default: all for which the nodes have no credentials. */
     registries?: Array<string> | undefined;
-    /** Gives the nodes a password for each other, and disables the debug page. A change restarts Spegel. Default: true for a new installation, unless `acceptRisks` has `spegel-shares-images`. */
+    /** Makes nodes use a password to fetch images from each other, and disables the debug page. A change restarts Spegel. Default: true for a new installation, unless `acceptRisks` has `spegel-shares-images`. */
     login?: boolean | undefined;
   };
   /** The add-on deploys add-ons to this cluster and its managed clusters, selected by labels. */
@@ -2024,7 +2024,7 @@ export interface CatalogueSettings {
     accessKeyId?: string | undefined;
     /** Your age public key (from `age-keygen`), which encrypts the snapshots. With a list, any of the matching private keys can decrypt them. Keep the private keys outside the cluster and the state. */
     publicKey?: string | Array<string> | undefined;
-    /** Allows a key that an earlier `up` has removed from `publicKey`. Remove it afterwards. Default: false. */
+    /** Allows a key that an earlier `up` has removed from `publicKey`. Remove this setting afterwards. Default: false. */
     allowRetiredKeys?: boolean | undefined;
     /** Hours between two snapshots. After two missed ones, an alert fires. Default: 1. */
     everyHours?: 1 | 2 | 3 | 4 | 6 | 8 | 12 | 24 | undefined;

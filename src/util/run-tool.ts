@@ -1,4 +1,4 @@
-/** Runs `talosctl` and `kubectl` without a shell, without secrets in the arguments, and with a timeout. */
+/** Runs a tool, such as `talosctl`, without a shell, without secrets in the arguments, and with a timeout. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
 import { inTurn } from "./concurrency-limit.ts";

@@ -36,7 +36,7 @@ interface Knowledge {
 }
 
 /**
- * Answers who owns the objects in `inventory`, which was read from the cluster. A "deliverer" is an object that makes
+ * Determines who owns the objects in `inventory`, which was read from the cluster. A "deliverer" is an object that makes
  * Argo CD, Flux or Sveltos apply other objects, such as an Application or a HelmRelease.
  */
 export class Owners {
@@ -68,7 +68,7 @@ export class Owners {
   /**
    * Returns whether an existing object is the stack's: it passes `hasOwnMark`, is part of one of the stack's Helm
    * releases, or matches one of the cases below.
-   * @param addon name of the add-on that wants to create the object
+   * @param addon name of the add-on that would create the object
    */
   owns(object: LiveObject, addon: string): boolean {
     const { name, annotations = {} } = object.metadata;

@@ -57,7 +57,7 @@ export class Removal extends Operation<RemovalOptions> {
   private previewed?: Promise<Observation<VolumeCopies>>;
 
   /**
-   * Takes a node out of the cluster before its machine is deleted, one node at a time. Does nothing if the node is
+   * Removes a node from the cluster before its machine is deleted, one node at a time. Does nothing if the node is
    * still in the stack file, because its whole cluster is then being deleted.
    * @throws Error if the cluster does not tolerate the removal; the node still exists then
    */

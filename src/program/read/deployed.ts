@@ -103,7 +103,7 @@ function recordedVms({ state }: Records): VmRecords | undefined {
 }
 
 /**
- * Returns how far the cluster's bootstrap has come, how many interrupted upgrades the user has reverted, and when an
+ * Returns the progress of the bootstrap, how many interrupted upgrades the user has reverted, and when an
  * `up` last began to repair nodes. Most of this is stored in Pulumi command resources.
  */
 function recordedBootstrap({ own, stack, cluster }: Records): Partial<Deployed> {

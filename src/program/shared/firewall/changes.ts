@@ -34,7 +34,7 @@ export interface FirewallSettings extends Policy {
 
 /**
  * Plans enabling the firewall. New entries are added before the input policy changes, and old ones are removed
- * afterwards, so that nobody is locked out in between.
+ * afterwards, so that no administrator is locked out in between.
  */
 export function enablingPlan(
   requests: FirewallRequests,
