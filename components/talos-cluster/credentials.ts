@@ -44,11 +44,13 @@ export function createKubeconfig(
 }
 
 /**
- * Returns credentials as a secret. In the month before they expire, `source` renews them. A preview does not know the
- * `renewed` value, and would show every add-on as changed, so it uses the `current` one from the state. A plan from
- * `--save-plan` therefore cannot contain a renewal. Leaving the kubeconfig unknown would not fix that: Pulumi then
- * skips the Kubernetes provider's `Check`, and the defaults that `Check` adds to each Helm release during `up` violate
- * the plan.
+ * Returns a talosconfig or kubeconfig as a secret whose value is also known in a preview. `up` uses `renewed`, which
+ * the resource `source` renews in the month before the credentials expire. A preview cannot know a renewed value, and
+ * would show every add-on as changed, so it uses `current`: the credentials from the state, if there are any.
+ *
+ * Limitation: a plan saved with `--save-plan` comes from a preview, so it cannot contain a renewal. Leaving the
+ * kubeconfig unknown would not fix that: Pulumi then skips the Kubernetes provider's `Check`, and the defaults that
+ * `Check` adds to each Helm release during `up` violate the plan.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/provider_plugin.go (`Check`).
  */
 export function knownCredentials(
@@ -58,7 +60,8 @@ export function knownCredentials(
 ): pulumi.Output<string> {
   if (!current) return pulumi.secret(renewed);
   if (pulumi.runtime.isDryRun()) return pulumi.secret(source.urn.apply(current));
-  // A refresh and a destroy also run the program, but renew nothing, so use `current` if the resource's credentials
-  // have expired.
+  // A refresh and a destroy also run the program, but renew nothing, so `renewed` can have expired. `current()` still
+  // works then, because it replaces an expired client certificate with one that it signs with the cluster's CA from the
+  // state (see `validCredentials`).
   return pulumi.secret(renewed.apply((text) => (isExpired(text) ? current() : text)));
 }

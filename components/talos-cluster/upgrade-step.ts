@@ -8,13 +8,17 @@ interface Inputs {
   upgrade: UpgradeHooks;
   /** The secrets and the VMs. */
   machines: pulumi.Resource[];
-  /** Resolves to the first node that waits for the upgrade, once it is that node's turn. */
+  /**
+   * Resolves to the name of the first node in the rollout whose configuration must wait for the upgrade, once Pulumi is
+   * done with the nodes before it. The upgrade cannot start earlier. Resolves to undefined if no node has to wait.
+   */
   first: Promise<string | undefined>;
 }
 
 /**
- * Creates the resource that stands for the cluster's upgrade in Pulumi's table and diff. It runs no program: its hooks
- * upgrade the nodes. A component would not do, because a destroy also creates components.
+ * Creates the resource that stands for the cluster's upgrade in Pulumi's table and diff. It is a `Command` without a
+ * command: its hooks upgrade the nodes before Pulumi creates or updates it. It cannot be a component resource, because
+ * Pulumi also creates those when a destroy runs the program, which would trigger the hooks.
  */
 export function upgradeStep(cluster: ClusterContext, { upgrade, machines, first }: Inputs): pulumi.Resource {
   const { name, parent, network, cilium, isImport } = cluster;

@@ -1,8 +1,11 @@
 /**
- * Checks the fixed load-balancer addresses that a Service requests from Cilium. If another Service has the requested
- * address, the requesting Service gets none, and also loses its previous one. A Service keeps its address when its
- * request is removed. Cilium serves a Service without a request from the smallest free block, which is often the
- * address that another Service has just left.
+ * Checks that a fixed address in an add-on's settings is one that Cilium can assign to a Service: it must be a host
+ * address in one of the cluster's load-balancer ranges.
+ *
+ * This file does not check whether the address is free; src/program/guards/references/taken-addresses.ts does. If
+ * another Service has it, the requesting Service gets none, and also loses its previous one. An address can be taken
+ * although no Service requests it: a Service keeps its address when its request is removed, and a Service without a
+ * request gets one from the smallest free block, often the address that another Service has just released.
  * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go.
  */
 import { type Problem, problemIf } from "../config/problems.ts";
@@ -12,8 +15,9 @@ import type { ClusterFacts } from "./addon.ts";
 export const familyNames = { ipv4: "IPv4", ipv6: "IPv6" } as const;
 
 /**
- * Returns the cluster's real load-balancer ranges of one family, even if the facts have the placeholders of a Sveltos
- * template.
+ * Returns the cluster's real load-balancer ranges of one IP family. Downstream clusters can share an add-on's Sveltos
+ * template, so their `loadBalancerRanges` can hold a dummy range, which the template replaces for each cluster. Their
+ * real ranges are in `ownLoadBalancerRanges`.
  */
 export function rangesOfFamily({ addresses }: ClusterFacts, family: keyof typeof familyNames): string[] {
   return (addresses.ownLoadBalancerRanges ?? addresses.loadBalancerRanges).filter((each) => familyOf(each) === family);

@@ -37,11 +37,15 @@ export type Unmet =
   | {
       text: string;
       /**
-       * Progress text if the condition is a normal phase of a healthy node. It must not sound like a fault, and can be
-       * empty.
+       * Progress text for a condition that is a normal step of a healthy system, such as `solcp01 is booting`. It must
+       * not sound like a fault. If the step takes too long, progress lines switch to `summary`. An empty string hides
+       * the condition until then, and undefined shows `summary` from the start.
        */
       phase: string | undefined;
-      /** The node that is in the phase, which is then a word such as `installing`. @default the phase is a sentence */
+      /**
+       * The node that is in the phase. If it is set, `phase` only completes "<node> is", as `installing` does, so that
+       * a progress line can count nodes: `3 nodes are installing`. @default `phase` is a whole sentence
+       */
       node?: string;
       /** The text without the output of tools. @default the text */
       summary?: string;
@@ -57,8 +61,10 @@ export function describeUnmet(unmet: Unmet): string {
 /**
  * Polls until all conditions are met, frequently at first and then less often.
  * @param poll returns the unmet conditions
- * @param timeoutSeconds limits the number of polls if the interval is fixed
- * @param pollSeconds duration of a poll that waits itself
+ * @param timeoutSeconds real time after which polling stops. With the fixed interval of the simulated lab and of tests,
+ * it also stops after `timeoutSeconds / pollSeconds` polls
+ * @param pollSeconds time that one poll counts as with that fixed interval; no effect otherwise. Set it if `poll`
+ * itself blocks, for example on a watch
  * @param longestPause seconds between the later polls
  * @returns the conditions that were unmet at the last poll; empty if all are met
  * @throws Error if the run was stopped, as when Pulumi has exited

@@ -1,3 +1,7 @@
+/**
+ * Reads from a running cluster for the checks that precede a change of a Helm release: whether the API server answers,
+ * the APIs that it serves, and the chart and values that Argo CD has applied.
+ */
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { explained } from "../../model/message.ts";

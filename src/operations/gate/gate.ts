@@ -116,7 +116,8 @@ export class Gate extends Operation<GateOptions> {
 
   /**
    * Runs after a change of a node: waits until it is healthy and uncordons it.
-   * @param outcome after a failure, an expected reboot may not have happened
+   * @param outcome with `failed`, the gate neither reboots the node nor requires that it has rebooted, because the
+   * change may have failed before the reboot
    * @throws Error if it does not become healthy in time; the gate then blocks the next node
    */
   async leave(name: string, outcome: Outcome = "changed"): Promise<void> {
@@ -124,7 +125,8 @@ export class Gate extends Operation<GateOptions> {
     if (!update) return;
     const node = nodeOf(this.options.cluster, name);
     if (outcome === "failed") update.reboot = false;
-    // Until the node is known to be healthy, later changes must not treat it as a node that is still starting.
+    // Mark the node as unhealthy until a health check passes. If this method throws, the mark stays, and later changes
+    // check the cluster only once, instead of waiting for this node as if it were still starting.
     this.rollout.unhealthy.set(name, update);
     try {
       const tools = await this.live.connect();

@@ -34,7 +34,9 @@ const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpc
 
 /**
  * Returns the running VMs with pending changes. Skips VMs that cannot be read, and VMs of hosts in maintenance.
- * @param onUnknown receives each node whose VM cannot be read, with the error unless only the VM's identity is unknown
+ * @param onUnknown is called for each node whose VM cannot be checked. `cause` is the error if the lookup of the VMs,
+ * or a request for this VM's settings or status, has thrown. It is undefined if the lookup has finished, but could not
+ * tell whether the VM exists and belongs to the node
  */
 export async function findPendingVms(
   vms: VmControl,

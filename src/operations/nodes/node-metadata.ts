@@ -76,7 +76,8 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       const record = recordText({ ...union(before, recordOn(object)), isDue: true });
       return { metadata: { annotations: { [ownedMark]: record ?? null } } };
     }).catch((error: unknown) => {
-      // Only fail if the taints or labels change. Any other edit continues, because it can be the repair of the API.
+      // A failed write only stops an edit that changes the taints or labels. Any other edit continues without the
+      // updated record, because that edit may be the one that repairs the Kubernetes API.
       if (isEdited)
         throw new Error(
           `${name} was not changed: cannot record its taints and labels: ${messageOf(error)}; run \`up\` again`,
@@ -113,7 +114,8 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
       const tools = await this.live.connect();
       const due = await this.findDue(nodes, tools);
       for (const { object, wanted } of due) await this.report(object, changeOf(object, wanted), tools);
-      // With a refresh, as in `drift`, a node without a record only gets the warning above, and is not returned.
+      // After a refresh, as in `orrery drift`, a node without a record is reported but not returned, so it does not
+      // count as a pending repair.
       return due.flatMap(({ object }) => (recordOn(object) || !this.options.isRefreshed ? object.metadata.name : []));
     };
     const due = await whileAnswering(() => observe(describe));
@@ -125,8 +127,10 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   /**
    * Applies the pending taints and labels. Must be called after the configurations have changed, and the new nodes have
    * joined.
-   * @param seen nodes that Kubernetes has listed since then; new ones can be missing. Empty if it does not
-   * answer. @default the cluster is new
+   * @param seen the nodes that Kubernetes has listed after the configurations changed. There are three cases:
+   * - Not empty: the list helps to select the nodes to check. Nodes that have only just joined can be missing from it.
+   * - Empty: the nodes could not be listed, so nothing is applied, and a later `up` catches up.
+   * - Omitted: the cluster is new, so every node is treated as one that has just joined.
    */
   async finish(seen?: readonly KubernetesNode[]): Promise<void> {
     const { beforeRepair, lock, cluster } = this.options;
@@ -149,8 +153,9 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
   }
 
   /**
-   * Selects the nodes whose taints or labels may have to change, without sending a request. A node without a record is
-   * assumed to lack the labels that only an administrator can set.
+   * Selects the nodes whose taints or labels may have to change, without sending a request. A node that has no record,
+   * or is missing from `seen`, is assumed to have its taints, which its kubelet sets when it registers. It is assumed
+   * to lack the labels that its kubelet is not allowed to change, so it is selected if it should have any.
    */
   private candidates(seen: readonly KubernetesNode[]): GateNode[] {
     const { cluster, planned, isRefreshed } = this.options;

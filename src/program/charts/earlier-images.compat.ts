@@ -14,7 +14,11 @@ import { isSameVersion, type VersionOf } from "./stored-charts.ts";
 
 type EarlierImage = keyof typeof earlierImages;
 
-/** Returns the tags by image, or by `<downstream cluster>/<image>`. @param objects of a state or of rendered files */
+/**
+ * Returns the image tags to keep: the tag in `earlierImages` for each image that a cluster still has from Orrery 1.3 or
+ * earlier. Each tag is paired with the image's name, or with `<cluster>/<image>` for a downstream cluster.
+ * @param objects the Kubernetes objects and Helm releases in the Pulumi state, or in the files rendered for Git
+ */
 export function earlierImagesIn(config: ClusterConfig, versionOf: VersionOf, objects: Objects): [string, string][] {
   const jobs = objects.filter(({ kind, metadata }) => kind === "CronJob" && metadata?.namespace === servicesNamespace);
   return [undefined, ...Object.keys(config.downstream?.clusters ?? {})].flatMap((cluster) => {
@@ -23,7 +27,9 @@ export function earlierImagesIn(config: ClusterConfig, versionOf: VersionOf, obj
       .map(valuesIn)
       .find((each) => valueAt(each, ["server"]));
     const isEarlier: Record<EarlierImage, boolean | undefined> = {
-      // Check the OpenBAO server first, because it must not be downgraded.
+      // The first of three sources that gives true or false decides: the OpenBAO server's Helm values, the add-on
+      // `openbao-injector`, and, for the stack's own cluster, the CronJobs that it runs for downstream clusters. The
+      // server comes first, because an earlier tag found elsewhere must not downgrade it.
       openbao:
         lacksPatch(values, versionOf({ addon: "openbao", cluster }), ownValues(config, cluster)) ??
         hasEarlierTag("openbao", objectsOf("openbao-injector")) ??
@@ -42,8 +48,9 @@ function ownValues(config: ClusterConfig, cluster: string | undefined): unknown[
 }
 
 /**
- * Returns whether OpenBAO was deployed before Orrery 1.4, which began to set the image tag in its Helm values.
- * Undefined if the values can't tell.
+ * Returns whether OpenBAO's Helm values lack the tag of a patched image, which Orrery has set since 1.4. If they do,
+ * OpenBAO was deployed by 1.3 or earlier. Returns undefined if the values can't tell.
+ * @param values the deployed Helm values, in which Orrery's and the user's are merged
  * @param own the user's values in the stack file
  */
 function lacksPatch(values: unknown, chartVersion: string | undefined, own: readonly unknown[]): boolean | undefined {
@@ -53,9 +60,12 @@ function lacksPatch(values: unknown, chartVersion: string | undefined, own: read
   const hasInjector =
     valueAt(values, ["injector", "enabled"]) && !own.some((each) => valueAt(each, ["injector", "enabled"]));
   const paths = [["server", "image"], ...(hasInjector ? [["injector", "agentImage"]] : [])];
+  // Check the first image that the user's values leave alone, because Orrery sets no tag for an image that they name.
   const path = paths.find((candidate) => !own.some((each) => namesImage(each, candidate)));
   if (!values || !path) return undefined;
   if (namesImage(values, path)) return false;
+  // `replacedBy` is the chart version that became the default in Orrery 1.4. A missing tag only proves something with
+  // that chart, because 1.4 set no tag for other chart versions either.
   return isSameVersion(chartVersion, earlierCharts.openbao?.replacedBy ?? "") || undefined;
 }
 
