@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { RunningCluster } from "../../../../src/operations/clients/cluster-description.ts";
 import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { NodeChanges, type NodeChangesOptions } from "../../../../src/operations/gate/node-changes.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, kubeletService, prepareEtcd } from "../fake-tools.ts";
@@ -677,6 +678,111 @@ describe("gate for changes to running nodes", () => {
     assert.deepEqual(readdirSync(join(tools.folder, "tmp")), []);
     assert.doesNotMatch(tools.record, /-secret/);
   });
+});
+
+describe("the steps of the gate", () => {
+  const worker = nodes[3];
+  const refused = () => Promise.reject(new Error("connection refused"));
+
+  /** Returns a gate that records its steps, in a cluster that tolerates every change. */
+  function recording({ seen = [{ name: worker.name }] as object[], talos = {}, missing = [] as string[] } = {}) {
+    const steps: string[] = [];
+    const step = (name: string, result?: unknown) => async () => {
+      steps.push(name);
+      return result;
+    };
+    let boots = 0;
+    const talosctl = {
+      machineStatus: () => step(`read boot ${boots}`, { bootedAt: `boot-${boots}` })(),
+      requireOwnMachine: async () => {},
+      reboot: async (_: unknown, viaFirmware?: boolean) => {
+        boots++;
+        steps.push(viaFirmware ? "firmware" : "kexec");
+      },
+      ...talos,
+    };
+    const kubernetes = { nodes: refused, mirrorPods: step("leaders", []), markPending: async () => {} };
+    const tools = { talosctl, kubernetes };
+    const options = { cluster, requireReady: true, healthTimeoutSeconds: 0, log: () => {} };
+    const gate = new Gate(options, { connect: async () => tools, kubernetes });
+    gate.drains.drain = step("drain", true);
+    Object.assign(gate.rollout, {
+      waitForOthers: step("check", { reasons: [], nodes: seen }),
+      tolerates: step("check", true),
+      waitForHealth: step("health", missing),
+    });
+    return { gate, tools, steps };
+  }
+
+  it("checks once before a change without a reboot, and again after a trial", async () => {
+    const { gate, tools, steps } = recording();
+    await gate.enter(worker, tools, { reboot: false }, { trial: "none" });
+    assert.deepEqual(steps.splice(0), ["check"]);
+    await gate.enter(worker, tools, { reboot: false }, { trial: async () => void steps.push("trial") });
+    assert.deepEqual(steps, ["check", "trial", "check"]);
+  });
+
+  it("reboots between the check after the drain and the wait for health, and waits for the boot once", async () => {
+    const { gate, steps } = recording();
+    await gate.reboot(worker.name);
+    assert.deepEqual(steps, ["check", "read boot 0", "drain", "check", "kexec", "read boot 1", "health"]);
+  });
+
+  it("neither drains nor reboots a node whose boot is unknown", async () => {
+    const { gate, steps } = recording({ talos: { machineStatus: refused } });
+    await assert.rejects(gate.reboot(worker.name), /solwk01 was not changed.*connection refused/);
+    assert.deepEqual(steps, ["check"]);
+  });
+
+  it("reboots through the firmware on request", async () => {
+    const { gate, steps } = recording();
+    await gate.reboot(worker.name, { viaFirmware: true });
+    assert.ok(steps.includes("firmware"));
+  });
+
+  for (const [what, marks] of [
+    ["in this boot", { pending: { system: "installer:v1.12.0" } }],
+    ["in an earlier boot", { unconfirmedSystem: "installer:v1.12.0" }],
+  ] as const) {
+    it(`reboots through the firmware if an unfinished upgrade has written the disk ${what}`, async () => {
+      const { gate, tools, steps } = recording({ seen: [{ name: worker.name, ...marks }] });
+      await gate.enter(worker, tools, { reboot: true, owesReboot: true }, { trial: "none" });
+      await gate.leave(worker.name);
+      assert.ok(steps.includes("firmware"));
+    });
+  }
+
+  it("reports only the error of failed work if the node stays healthy", async () => {
+    const error = new Error("no such image");
+    const restart = recording().gate.restart(worker.name, "was upgraded", () => Promise.reject(error));
+    await assert.rejects(restart, (thrown) => thrown === error);
+  });
+
+  it("also reports an unhealthy node after failed work, and no cordon that it has not set", async () => {
+    const cause = new Error("no such image");
+    const { gate } = recording({ seen: [{ name: "solwk02" }], missing: ["it is booting"] });
+    const restart = gate.restart(worker.name, "was upgraded", () => Promise.reject(cause));
+    await assert.rejects(restart, { message: /^no such image; solwk01 .*it is booting.* again$/, cause });
+  });
+
+  it("leaves missing reboots to the next run while Kubernetes does not answer", async () => {
+    const { gate, steps } = recording();
+    await gate.finishReboots(async () => assert.fail("no repair begins"));
+    assert.deepEqual(steps, []);
+  });
+
+  for (const [node, admission, handover] of [
+    [nodes[0], ["check", "leaders"], ["check", "leaders"]],
+    [worker, ["check"], []],
+  ] as const) {
+    it(`looks at the leaders only for a control plane node: ${node.name}`, async () => {
+      const { gate, tools, steps } = recording();
+      await gate.admit([node.name]);
+      assert.deepEqual(steps.splice(0), admission);
+      await gate.beginHandover(node, tools);
+      assert.deepEqual(steps, handover);
+    });
+  }
 });
 
 function drain(name: string): string {
