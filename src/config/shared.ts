@@ -219,8 +219,8 @@ const routerSchema = z.strictObject({
   /** VyOS version. The commands for DHCP differ. @default 1.4 */
   version: z.enum(["1.4", "1.5"]).default("1.4"),
   /**
-   * Orrery configures the router with a script that is stored in the state. Scripts from Orrery 1.7 and earlier can
-   * also delete configuration lines that you have added or need. With this setting, `up` replaces an outdated script,
+   * Orrery configures the router with a script that is stored in the state. An outdated script can
+   * also delete configuration lines that you have added or need. With this setting, `up` replaces such a script,
    * and reports that as an update. @default the script is replaced with the next change to the router
    */
   updateScript: z.boolean().optional(),

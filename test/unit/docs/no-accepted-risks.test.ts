@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { readStackFiles } from "../../../src/config/load.ts";
+import { StoredResources } from "../../../src/model/stored-resources.ts";
 import { checkCluster } from "../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../src/program/read/deployed.ts";
 
@@ -14,7 +15,9 @@ describe("a user who follows the manual accepts no risk", () => {
       const files = readStackFiles(join(root, example));
       assert.notDeepEqual(files.clusters, {});
       for (const [stack, { acceptRisks }] of Object.entries(files.clusters)) {
-        const { plan = assert.fail(stack) } = checkCluster(stack, files, { deployed: deployedIn({}) });
+        const { plan = assert.fail(stack) } = checkCluster(stack, files, {
+          deployed: deployedIn(StoredResources.none),
+        });
         assert.deepEqual([acceptRisks, plan.decisions], [undefined, undefined], stack);
       }
     });
