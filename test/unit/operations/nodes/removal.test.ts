@@ -219,6 +219,36 @@ describe("removal of nodes", () => {
     });
   });
 
+  describe("with a learner that has never started, and so has no name", () => {
+    const learnerAt = (suffix: number): void => {
+      const row = `10.0.0.11   id${suffix}              https://10.0.0.${suffix}:2380                            true`;
+      tools.answer("10.0.0.11", "etcd members", `${members([11, 12])}\n${row}`);
+      tools.answer("10.0.0.11", `etcd remove-member id${suffix}`, afterwards(members([11, 12])));
+    };
+    const departures = /etcd (leave|remove-member)/;
+
+    it("removes the learner at the node's address", async () => {
+      learnerAt(13);
+      tools.answer("10.0.0.13", "etcd leave", fails("etcd is not running"));
+      await removal().leave(leavingPlane);
+      assert.deepEqual(tools.calls(/remove-member/), ["talosctl 10.0.0.11 etcd remove-member id13"]);
+    });
+
+    it("keeps a learner at another address", async () => {
+      learnerAt(14);
+      await removal().leave(leavingPlane);
+      assert.deepEqual(tools.calls(departures), []);
+    });
+
+    it("keeps the learner of a planned node that has taken over the address", async () => {
+      learnerAt(13);
+      tools.answer("10.0.0.13", "etcd status", fails("etcd is not running"));
+      const heir: GateNode = { name: "solcp04", role: "controlplane", address: "10.0.0.13" };
+      await removal({ cluster: clusterWith({ nodes: [...staying, heir] }) }).leave(leavingPlane);
+      assert.deepEqual(tools.calls(departures), []);
+    });
+  });
+
   testGuard("removal-quorum", /needs 2 healthy ones/, (isHarmful) => {
     if (isHarmful) tools.answer("10.0.0.12", "etcd status", fails("connection refused"));
     return removal().leave(leavingPlane);
@@ -245,6 +275,27 @@ describe("removal of nodes", () => {
       kubernetes(["solcp01", "solwk02"], { solwk02: { ready: false } });
       await removal({ healthChecks }).leave(replaced);
       assert.equal(tools.calls(/delete node/).length, 2);
+    });
+
+    it("does not wait for replicas if Kubernetes no longer lists the node", async () => {
+      database("False");
+      kubernetes(["solcp01", "solwk01"]);
+      await removal({ healthChecks }).leave(replaced);
+      assert.equal(tools.calls(/delete node/).length, 1);
+    });
+
+    it("keeps the only copy on the system disk of a node whose configuration is unknown", async () => {
+      volumesOn("solwk02", false, { path: "/var/lib/db" });
+      await assert.rejects(removal().leave({ ...replaced, keepsDataDisks: { settings: {} } }), {
+        message: /^solwk02 was not replaced, because its system disk has the only copy/,
+      });
+      assert.deepEqual(tools.calls(changes), []);
+    });
+
+    it("does not ask a node without volumes for its disks", async () => {
+      await removal().leave({ ...replaced, keepsDataDisks: { settings: {} } });
+      assert.deepEqual(tools.calls(/volumestatus|mountstatus/), []);
+      assert.equal(tools.calls(/delete node/).length, 1);
     });
 
     it("keeps a node with the only copy of a volume", async () => {
@@ -349,6 +400,46 @@ describe("removal of nodes", () => {
     tools.answer("10.0.0.22", `${status} --insecure`, JSON.stringify({ spec: { stage: "maintenance" } }));
     await removal().leave({ ...leavingWorker, keepsRunning: true });
     assert.deepEqual(logged, []);
+  });
+
+  it("does not advise resetting another node that has the address of the removed one", async () => {
+    named("10.0.0.22", "solwk01");
+    tools.answer("10.0.0.22", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
+    await removal().leave({ ...leavingWorker, keepsRunning: true });
+    assert.deepEqual(logged, [
+      "solwk02 was removed but not reset: the machine at 10.0.0.22 is the node solwk01; " +
+        "erase its own machine, or it joins again at its next boot",
+    ]);
+  });
+
+  describe("that the state does not have", () => {
+    const node: GateNode = { name: "solwk02", role: "worker", address: "10.0.0.22" };
+    const status = "get machinestatus -o json";
+    const reset =
+      "reset --graceful=false --reboot --wait=false --system-labels-to-wipe STATE --system-labels-to-wipe EPHEMERAL";
+    beforeEach(() => {
+      tools.answer(node.address, status, JSON.stringify({ spec: { stage: "running" } }));
+      tools.answer(node.address, "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
+      tools.answer(node.address, reset, "");
+    });
+
+    it("resets the machine that runs as this node", async () => {
+      await removal().resetIfRunning(node);
+      assert.deepEqual([tools.calls(/ reset /), logged], [[`talosctl 10.0.0.22 ${reset}`], []]);
+    });
+
+    for (const [name, verb, response] of [
+      ["answers with an error", status, fails("permission denied")],
+      ["is in maintenance mode", status, JSON.stringify({ spec: { stage: "maintenance" } })],
+      ["has another name", "get nodename -o json", JSON.stringify({ spec: { nodename: "rack-7" } })],
+      ["does not report its name", "get nodename -o json", fails("permission denied")],
+    ] as const) {
+      it(`leaves a machine alone that ${name}`, async () => {
+        tools.answer(node.address, verb, response);
+        await removal().resetIfRunning(node);
+        assert.deepEqual([tools.calls(/ reset /), logged], [[], []]);
+      });
+    }
   });
 
   it("removes one node at a time", async () => {
